@@ -70,13 +70,15 @@ func (internals) Attach(in *Inbox, topic string, cfg transport.SubscriberConfig,
 		Waits: func(ctx context.Context) error { return in.awaited(ctx, sub) },
 		Past: func(ctx context.Context) (consume.Past, error) {
 			for { // a group must not start without the answer
-				past, err := in.store.EarlierRuns(ctx, sub)
+				past, err := in.store.Subscriptions.EarlierRuns(ctx, sub)
 				if !in.probe.WaitOut(ctx, err, nil) || ctx.Err() != nil {
 					return past, err
 				}
 			}
 		},
-		Move: func(ctx context.Context, broker string) error { return in.store.SetBroker(ctx, sub, broker) },
+		Move: func(ctx context.Context, broker string) error {
+			return in.store.Subscriptions.SetBroker(ctx, sub, broker)
+		},
 		Predecessors: func(ctx context.Context, kept []string) ([]consume.Predecessor, error) {
 			inspector, err := store.NewInspector(in.db)
 			if err != nil {
@@ -88,7 +90,7 @@ func (internals) Attach(in *Inbox, topic string, cfg transport.SubscriberConfig,
 			return dbschema.Of(in.store.Dialect).TablesID(ctx, in.db, dialect.SetInbox, dialect.DefaultPrefix)
 		},
 		Begin: func(ctx context.Context, began time.Time) error {
-			return in.store.SetBeginning(ctx, sub, in.ownRetention(), t, began)
+			return in.store.Subscriptions.SetBeginning(ctx, sub, in.ownRetention(), t, began)
 		},
 	}
 	return attachment, swap.NewInbox(store.NewRoutes(in.db, in.store.Dialect)), nil
@@ -139,7 +141,7 @@ func (in *Inbox) poolAllows() int {
 func (in *Inbox) shareRate(ctx context.Context, group string, limiter *ratelimit.Limiter) error {
 	update := func(ctx context.Context, change func(string, time.Time) (string, error)) error {
 		defer in.queue.enter(ctx)()
-		return in.store.UpdateShares(ctx, group, change)
+		return in.store.Subscriptions.UpdateShares(ctx, group, change)
 	}
 	var joined, failing bool
 	return limiter.Share(ctx, update, func(err error) error {
@@ -178,12 +180,12 @@ func (internals) Heartbeat(ctx context.Context, in *Inbox, topic, group string, 
 				return err
 			}
 		}
-		return in.store.Beat(ctx, sub, member, lasts, state.Lag, state.Oldest)
+		return in.store.Members.Beat(ctx, sub, member, lasts, state.Lag, state.Oldest)
 	}
 	for tidy, failing := false, false; ctx.Err() == nil; {
 		err := beat(ctx, beatLasts)
 		if err == nil && !tidy {
-			err = in.store.ForgetMembers(ctx, sub)
+			err = in.store.Members.Forget(ctx, sub)
 			tidy = err == nil
 		}
 		if in.probe.WaitOut(ctx, err, nil) {

@@ -34,7 +34,7 @@ type handling struct {
 	idle        int64      // seconds; see limitIdle
 	outcome     store.Claim
 	replayed    consume.Parked // set if this is a parked event
-	unconfirmed bool           // the claim still needs [store.Store.Confirm]
+	unconfirmed bool           // the claim still needs [store.Claims.Confirm]
 	backfilled  bool           // an earlier transaction has found it stale; see dropBackfilled
 	unordered   bool           // the transport keeps no order
 	inRouter    bool           // the caller is a plain router; see refuseUnpublished
@@ -121,7 +121,7 @@ func (h *handling) claim() (store.Claim, error) {
 
 func (h *handling) claimOrPark() (store.Claim, error) {
 	if h.replayed.Sequence != 0 {
-		return h.in.store.ClaimParked(h.ctx, h.tx, h.event, h.replayed)
+		return h.in.store.Claims.ClaimParked(h.ctx, h.tx, h.event, h.replayed)
 	}
 	if h.brokerKey != "" && h.brokerKey != h.event.Key {
 		if held, err := h.waitForUnread(); err != nil || held {
@@ -129,7 +129,7 @@ func (h *handling) claimOrPark() (store.Claim, error) {
 		}
 	}
 	claim, err := h.claimNew()
-	h.unconfirmed = h.in.store.MustConfirm() && (claim == store.Claimed || claim == store.Stale)
+	h.unconfirmed = h.in.store.Claims.MustConfirm() && (claim == store.Claimed || claim == store.Stale)
 	if err == nil && claim == store.Held {
 		err = h.park()
 	}
@@ -139,10 +139,10 @@ func (h *handling) claimOrPark() (store.Claim, error) {
 // park adds the event to the locked lane of its key. Without order, it is due at once.
 func (h *handling) park() error {
 	p := h.parked(store.Park)
-	if err := h.in.store.Append(h.ctx, h.tx, p); err != nil || !h.unordered {
+	if err := h.in.store.Parked.Append(h.ctx, h.tx, p); err != nil || !h.unordered {
 		return err
 	}
-	return h.in.store.Wake(h.ctx, h.tx, p.In())
+	return h.in.store.Lanes.Wake(h.ctx, h.tx, p.In())
 }
 
 var errUnpublished = errors.New("a Watermill router has handled the event, and may not have published the messages that its handler returned: " +
@@ -151,7 +151,7 @@ var errUnpublished = errors.New("a Watermill router has handled the event, and m
 // refuseUnpublished keeps a bus from acknowledging a handled event whose returned messages are still
 // stored. Only the router knows their topic, and it would not get the event again.
 func (in *Inbox) refuseUnpublished(ctx context.Context, tx *sql.Tx, e store.Event) error {
-	stored, err := in.store.HasReturned(ctx, tx, e)
+	stored, err := in.store.Routers.HasReturned(ctx, tx, e)
 	if err != nil || !stored {
 		return err
 	}
@@ -162,16 +162,16 @@ func (in *Inbox) refuseUnpublished(ctx context.Context, tx *sql.Tx, e store.Even
 // has anyway.
 func (h *handling) claimNew() (claim store.Claim, err error) {
 	if h.alone == nil {
-		return h.in.store.Claim(h.ctx, h.tx, h.event, h.idle)
+		return h.in.store.Claims.Claim(h.ctx, h.tx, h.event, h.idle)
 	}
 	err = h.alone.Do(func(ctx context.Context) error {
-		claim, err = h.in.store.Claim(ctx, h.tx, h.event, h.idle)
+		claim, err = h.in.store.Claims.Claim(ctx, h.tx, h.event, h.idle)
 		return err
 	})
 	return claim, err
 }
 
-// plain reports whether the claim begins with [store.Store.Claim].
+// plain reports whether the claim begins with [store.Claims.Claim].
 func (h *handling) plain() bool {
 	return h.replayed.Sequence == 0 && (h.brokerKey == "" || h.brokerKey == h.event.Key)
 }
@@ -181,10 +181,10 @@ func (h *handling) plain() bool {
 func (h *handling) waitForUnread() (held bool, err error) {
 	lane := h.event.Lane
 	lane.Key = h.brokerKey
-	if held, err = h.in.store.LockHeld(h.ctx, h.tx, lane); err != nil || !held {
+	if held, err = h.in.store.Lanes.LockHeld(h.ctx, h.tx, lane); err != nil || !held {
 		return false, err
 	}
-	if r, err := h.in.store.Find(h.ctx, h.tx, h.event); err != nil || !store.Park.AllowedIn(r.State) {
+	if r, err := h.in.store.Parked.Find(h.ctx, h.tx, h.event); err != nil || !store.Park.AllowedIn(r.State) {
 		return false, err // Claim finds the duplicate
 	}
 	if err := h.in.store.CheckServer(h.ctx, h.tx, h.event.Server); err != nil {

@@ -78,7 +78,7 @@ func (in *Inbox) put(ctx context.Context, letter *event.DeadLetter, holds, inRou
 func (in *Inbox) putDead(ctx context.Context, letter *store.Parked, inRouter bool) (stored bool, err error) {
 	err = in.transactFenced(ctx, func(tx *sql.Tx) error {
 		p := *letter
-		err := in.store.ChangeToLetter(ctx, tx, &p, func(r store.Record) (err error) {
+		err := in.store.Parked.ChangeToLetter(ctx, tx, &p, func(r store.Record) (err error) {
 			stored, err = in.giveUp(ctx, tx, &p, r)
 			return err
 		})
@@ -104,12 +104,12 @@ func (in *Inbox) giveUp(ctx context.Context, tx *sql.Tx, p *store.Parked, r stor
 	var history []event.Failure
 	var attempts int
 	if r.Sequence != 0 {
-		if history, attempts, err = in.store.Died(ctx, tx, p.Event()); err != nil {
+		if history, attempts, err = in.store.Parked.Died(ctx, tx, p.Event()); err != nil {
 			return false, err
 		}
 	}
 	remember(p, history, attempts)
-	if err := in.store.Put(ctx, tx, p); err != nil {
+	if err := in.store.Parked.Put(ctx, tx, p); err != nil {
 		return false, err
 	}
 	return true, in.keepPlace(ctx, tx, p, r)
@@ -123,7 +123,7 @@ func (in *Inbox) keepPlace(ctx context.Context, tx *sql.Tx, letter *store.Parked
 	if s == nil || s.Outcome != consume.Dead || s.Parked.Sequence == 0 || r.Sequence != 0 && r.Sequence <= s.Parked.Sequence {
 		return nil
 	}
-	return in.store.Replace(ctx, tx, s.Parked.Sequence, s.Parked.Revision, letter.Event())
+	return in.store.Parked.Replace(ctx, tx, s.Parked.Sequence, s.Parked.Revision, letter.Event())
 }
 
 // mayGiveUp reports whether the delivery that ctx belongs to may make a dead letter of an event.
@@ -135,7 +135,7 @@ func (in *Inbox) mayGiveUp(ctx context.Context, tx *sql.Tx, r store.Record) (boo
 	if s == nil || s.Parked.Sequence == 0 {
 		return store.GiveUp.AllowedIn(r.State), nil
 	}
-	if same, err := in.store.Unchanged(ctx, tx, s.Parked.Sequence, s.Parked.Revision); err != nil || !same {
+	if same, err := in.store.Parked.Unchanged(ctx, tx, s.Parked.Sequence, s.Parked.Revision); err != nil || !same {
 		return false, err // another replay was faster
 	}
 	if r.Sequence != s.Parked.Sequence { // a decoder has given the event another id
@@ -212,17 +212,17 @@ func (in *Inbox) delayMessage(msg *message.Message, d time.Duration, inRouter bo
 
 func (in *Inbox) delay(ctx context.Context, p *store.Parked, w *consume.Waiting, d time.Duration, inRouter bool) error {
 	if err := in.transactFenced(ctx, func(tx *sql.Tx) error {
-		if err := in.store.Delay(ctx, tx, p, w, d); err != nil || inRouter {
+		if err := in.store.Delays.Delay(ctx, tx, p, w, d); err != nil || inRouter {
 			return err
 		}
 		return in.refuseUnpublished(ctx, tx, p.Event())
 	}); err != nil {
 		return err
 	}
-	if handled, err := in.store.Overtook(ctx, p.Event()); err != nil || !handled {
+	if handled, err := in.store.Delays.Overtook(ctx, p.Event()); err != nil || !handled {
 		return err
 	}
-	return in.transact(ctx, func(tx *sql.Tx) error { return in.store.DropCopy(ctx, tx, p) })
+	return in.transact(ctx, func(tx *sql.Tx) error { return in.store.Delays.DropCopy(ctx, tx, p) })
 }
 
 // limited adds a timeout of 10 seconds to a context that cannot end. Otherwise a database that does not

@@ -163,7 +163,7 @@ func (hs *Handlers) parkedPlace(ctx context.Context, r reader) (place *Place, er
 		return &Place{Group: r.Group}, nil
 	}
 	err = hs.cfg.Transact(ctx, func(tx *sql.Tx) error {
-		_, found, err := hs.cfg.Store.Owner(ctx, tx, inboxstore.Subscription{Group: r.name, Topic: r.Topic})
+		_, found, err := hs.cfg.Store.Routers.Owner(ctx, tx, inboxstore.Subscription{Group: r.name, Topic: r.Topic})
 		if found {
 			place = &Place{Group: r.name}
 		}
@@ -179,17 +179,17 @@ const hasOwnGroup = "handler gets an inbox group of its own: if it is the other 
 func (hs *Handlers) register(ctx context.Context, r reader, waited bool) (place *Place, err error) {
 	store, name := hs.cfg.Store, hs.cfg.Column(r.name)
 	own := inboxstore.Subscription{Group: r.ownGroup(), Topic: r.Topic}
-	last, err := store.LastSequence(ctx)
+	last, err := store.Routers.LastSequence(ctx)
 	if err != nil {
 		return nil, err
 	}
 	var news string // for the log
 	var owner inboxstore.Owner
 	err = hs.cfg.Transact(ctx, func(tx *sql.Tx) (err error) {
-		if owner, err = store.LockOwner(ctx, tx, r.Subscription, name, last); err != nil {
+		if owner, err = store.Routers.LockOwner(ctx, tx, r.Subscription, name, last); err != nil {
 			return err
 		}
-		_, hasOwn, err := store.Owner(ctx, tx, own)
+		_, hasOwn, err := store.Routers.Owner(ctx, tx, own)
 		place, news = &Place{Group: own.Group, Shared: owner.Since}, ""
 		switch here, sure := hs.runs(r.Subscription, owner.Handler); {
 		case err != nil:
@@ -201,10 +201,10 @@ func (hs *Handlers) register(ctx context.Context, r reader, waited bool) (place 
 			place = nil
 		case !here && sure && hs.own(r):
 			place, news = &Place{Group: r.Group}, "handler continues with the ids of another one: if it is not a renamed handler, give it a group of its own"
-			err = store.RenameOwner(ctx, tx, r.Subscription, name)
+			err = store.Routers.RenameOwner(ctx, tx, r.Subscription, name)
 		default:
 			news = hasOwnGroup
-			_, err = store.LockOwner(ctx, tx, own, name, 0)
+			_, err = store.Routers.LockOwner(ctx, tx, own, name, 0)
 		}
 		return err
 	})

@@ -58,7 +58,7 @@ func (r *Returned) Keep(ctx context.Context, tx *sql.Tx, e inboxstore.Event, msg
 	if err := gob.NewEncoder(&buf).Encode(all); err != nil {
 		return err
 	}
-	return r.cfg.Store.KeepReturned(ctx, tx, e, buf.Bytes())
+	return r.cfg.Store.Routers.KeepReturned(ctx, tx, e, buf.Bytes())
 }
 
 // Unpublished returns the messages of e that are not known to be published.
@@ -70,7 +70,7 @@ func (r *Returned) Unpublished(ctx context.Context, e inboxstore.Event) ([]*mess
 		default:
 		}
 	}
-	data, err := r.cfg.Store.Returned(ctx, e)
+	data, err := r.cfg.Store.Routers.Returned(ctx, e)
 	if err != nil || len(data) == 0 {
 		return nil, err
 	}
@@ -99,7 +99,7 @@ func (r *Returned) DropWhenPublished(msg *message.Message, e inboxstore.Event) {
 		}
 		ctx, cancel := context.WithTimeout(values, dropTimeout)
 		defer cancel()
-		if err := r.cfg.Transact(ctx, func(tx *sql.Tx) error { return r.cfg.Store.DropReturned(ctx, tx, e) }); err != nil {
+		if err := r.cfg.Transact(ctx, func(tx *sql.Tx) error { return r.cfg.Store.Routers.DropReturned(ctx, tx, e) }); err != nil {
 			r.cfg.Log.Get().WarnContext(ctx, "published messages not deleted from the inbox", "event_id", e.ID, "group", e.Group, "error", err)
 		}
 	}()

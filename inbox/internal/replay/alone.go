@@ -16,7 +16,7 @@ import (
 // stepUnordered is [replay.step] for a lane whose first event waits alone. It delivers each event that
 // is due.
 func (r *replay) stepUnordered(lease inboxstore.Lease, renew <-chan time.Time) (more bool, err error) {
-	places, err := r.Store.Places(r.taking, r.DB, lease)
+	places, err := r.Store.Lanes.Places(r.taking, r.DB, lease)
 	if err != nil {
 		return false, err
 	}
@@ -34,7 +34,7 @@ func (r *replay) stepUnordered(lease inboxstore.Lease, renew <-chan time.Time) (
 			versionWaits = versionWaits || place.Versioned
 			continue
 		}
-		p, found, err := r.Store.At(r.taking, lease, place)
+		p, found, err := r.Store.Lanes.At(r.taking, lease, place)
 		if err != nil {
 			return false, err
 		}
@@ -58,10 +58,10 @@ func (r *replay) stepUnordered(lease inboxstore.Lease, renew <-chan time.Time) (
 	if more {
 		return true, nil
 	}
-	return false, r.Transact(r.writing, func(tx *sql.Tx) error { return r.Store.WaitForNext(r.writing, tx, lease, postponed) })
+	return false, r.Transact(r.writing, func(tx *sql.Tx) error { return r.Store.Delays.WaitForNext(r.writing, tx, lease, postponed) })
 }
 
 // noteFailure stores the failure of p, and keeps the lease.
 func (r *replay) noteFailure(lease inboxstore.Lease, p *inboxstore.Parked, failed *consume.Waiting) error {
-	return r.Transact(r.writing, func(tx *sql.Tx) error { return r.Store.NoteFailure(r.writing, tx, lease, p, failed) })
+	return r.Transact(r.writing, func(tx *sql.Tx) error { return r.Store.Delays.NoteFailure(r.writing, tx, lease, p, failed) })
 }

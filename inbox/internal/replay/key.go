@@ -37,7 +37,7 @@ func (r *replay) run(lease inboxstore.Lease) {
 		case err == nil && r.taking.Err() == nil:
 			continue
 		}
-		r.update(func(ctx context.Context) error { return r.Store.Postpone(ctx, r.DB, lease, delay) })
+		r.update(func(ctx context.Context) error { return r.Store.Lanes.Postpone(ctx, r.DB, lease, delay) })
 		return
 	}
 }
@@ -45,14 +45,14 @@ func (r *replay) run(lease inboxstore.Lease) {
 // step replays the first event of a key. It reports whether to continue with the next one. If not, it
 // has given the lease back, or returns an error.
 func (r *replay) step(lease inboxstore.Lease, renew <-chan time.Time) (more bool, err error) {
-	head, found, err := r.Store.Head(r.taking, r.DB, lease)
+	head, found, err := r.Store.Lanes.Head(r.taking, r.DB, lease)
 	switch {
 	case err != nil:
 		return false, err
 	case found && head.Holds && r.versionOf != nil:
 		return r.stepBehindLetter(lease, &head)
 	case !found || !inboxstore.Replay.AllowedIn(inboxstore.State(head.State)):
-		return false, r.Transact(r.taking, func(tx *sql.Tx) error { return r.Store.EndReplay(r.taking, tx, lease) })
+		return false, r.Transact(r.taking, func(tx *sql.Tx) error { return r.Store.Lanes.EndReplay(r.taking, tx, lease) })
 	case head.Waiting.Alone():
 		return r.stepUnordered(lease, renew)
 	case head.Waiting != nil && head.Waiting.Due.Sub(head.Read) > dueWithin:
@@ -76,7 +76,7 @@ func (r *replay) remove(p *inboxstore.Parked, acked *consume.Parked) error {
 	}
 	// If the subscription ignores this type of event, the message was acknowledged without the
 	// middleware, and the event is still parked.
-	_, err := r.Store.Take(r.writing, r.DB, p.Sequence, p.Revision, p.Server)
+	_, err := r.Store.Parked.Take(r.writing, r.DB, p.Sequence, p.Revision, p.Server)
 	return err
 }
 
@@ -114,7 +114,7 @@ func (r *replay) deliver(lease inboxstore.Lease, p *inboxstore.Parked, renew <-c
 		case <-r.live.Done():
 			return nil, nil, 0
 		case <-renew: // the handlers of the key may take longer than the lease
-			r.update(func(ctx context.Context) error { return r.Store.Renew(ctx, lease, r.set.Lease) })
+			r.update(func(ctx context.Context) error { return r.Store.Lanes.Renew(ctx, lease, r.set.Lease) })
 		}
 	}
 }
@@ -122,7 +122,7 @@ func (r *replay) deliver(lease inboxstore.Lease, p *inboxstore.Parked, renew <-c
 // wait stores the failure of p, if there is one, and postpones its key. It has no timeout of its
 // own, because a slow handler may have the only connection.
 func (r *replay) wait(lease inboxstore.Lease, p *inboxstore.Parked, failed *consume.Waiting, delay time.Duration) error {
-	return r.Transact(r.writing, func(tx *sql.Tx) error { return r.Store.Wait(r.writing, tx, lease, p, failed, delay) })
+	return r.Transact(r.writing, func(tx *sql.Tx) error { return r.Store.Delays.Wait(r.writing, tx, lease, p, failed, delay) })
 }
 
 // update changes a lease, also during a shutdown.

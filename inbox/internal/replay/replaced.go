@@ -18,12 +18,12 @@ const maxPassed = 100
 
 // stepBehindLetter is [replay.step] for a key whose first event is a dead letter.
 func (r *replay) stepBehindLetter(lease inboxstore.Lease, letter *inboxstore.Parked) (more bool, err error) {
-	end := func(tx *sql.Tx) error { return r.Store.EndReplay(r.taking, tx, lease) }
+	end := func(tx *sql.Tx) error { return r.Store.Lanes.EndReplay(r.taking, tx, lease) }
 	version, versioned := r.versionOf(letter.Message)
 	if !versioned {
 		return false, r.Transact(r.taking, end)
 	}
-	behind, err := r.Store.After(r.taking, r.DB, lease, letter.Sequence, maxPassed+1)
+	behind, err := r.Store.Lanes.After(r.taking, r.DB, lease, letter.Sequence, maxPassed+1)
 	if err != nil {
 		return false, err
 	}
@@ -31,7 +31,7 @@ func (r *replay) stepBehindLetter(lease inboxstore.Lease, letter *inboxstore.Par
 	for i := range behind {
 		switch other, versioned := r.versionOf(behind[i].Message); {
 		case versioned && other > version:
-			return true, r.Transact(r.taking, func(tx *sql.Tx) error { return r.Store.LetPass(r.taking, tx, letter, behind[:i+1]) })
+			return true, r.Transact(r.taking, func(tx *sql.Tx) error { return r.Store.Lanes.LetPass(r.taking, tx, letter, behind[:i+1]) })
 		case !versioned, i == maxPassed:
 			return false, r.Transact(r.taking, end)
 		}
@@ -39,10 +39,10 @@ func (r *replay) stepBehindLetter(lease inboxstore.Lease, letter *inboxstore.Par
 	}
 	// An event that was parked meanwhile could not make the key due, because the key has a lease.
 	err = r.Transact(r.taking, func(tx *sql.Tx) error {
-		if _, err := r.Store.LockHeld(r.taking, tx, lease.Lane); err != nil {
+		if _, err := r.Store.Lanes.LockHeld(r.taking, tx, lease.Lane); err != nil {
 			return err
 		}
-		newer, err := r.Store.After(r.taking, tx, lease, last, 1)
+		newer, err := r.Store.Lanes.After(r.taking, tx, lease, last, 1)
 		if more = len(newer) > 0; err != nil || more {
 			return err
 		}

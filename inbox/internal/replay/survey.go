@@ -36,7 +36,7 @@ func (s *Set) mayHaveWork(ctx context.Context, sub inboxstore.Subscription, sinc
 	defer v.mu.Unlock()
 	if !v.asked.After(since) {
 		v.asked = time.Now()
-		v.found, v.complete, _ = s.cfg.Store.Replaying(ctx, surveyLanes) // the replays' own queries report an error
+		v.found, v.complete, _ = s.cfg.Store.Lanes.Replaying(ctx, surveyLanes) // the replays' own queries report an error
 		if !v.complete {
 			v.asked = time.Now() // an answer that excludes nothing cannot be too old
 		}

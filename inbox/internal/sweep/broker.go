@@ -75,7 +75,7 @@ func (s *Sweeper) keepUnfinished(ctx context.Context, r *retentions) error {
 	if !r.stored {
 		return nil
 	}
-	ages, err := s.cfg.Store.UnfinishedAges(ctx)
+	ages, err := s.cfg.Store.Subscriptions.UnfinishedAges(ctx)
 	for sub, age := range ages {
 		if known, ok := r.known[sub]; ok && known.IDs > 0 {
 			known.IDs = max(known.IDs, age+min(known.IDs/2, duplicateDelay))

@@ -22,7 +22,7 @@ const (
 // discarded long ago.
 func (s *Sweeper) sweepLetters(ctx context.Context, r *retentions) error {
 	var failed error // an error in one group must not stop the sweep of the others
-	err := s.cfg.Store.EachParkedState(ctx, func(group, state string) error {
+	err := s.cfg.Store.Sweeper.EachParkedState(ctx, func(group, state string) error {
 		failed = errors.Join(failed, s.sweepLettersOf(ctx, r, group, inboxstore.State(state)))
 		return nil
 	})
@@ -47,7 +47,7 @@ func (s *Sweeper) sweepLettersOf(ctx context.Context, r *retentions, group strin
 	if limited == nil {
 		return nil
 	}
-	topics, err := s.cfg.Store.ParkedTopics(ctx, group, string(state), slices.Min(limited))
+	topics, err := s.cfg.Store.Sweeper.ParkedTopics(ctx, group, string(state), slices.Min(limited))
 	for _, topic := range topics {
 		sub := inboxstore.Subscription{Group: group, Topic: topic}
 		switch retention := ofState(r.of(sub)); {
@@ -57,7 +57,7 @@ func (s *Sweeper) sweepLettersOf(ctx context.Context, r *retentions, group strin
 		case state == inboxstore.StateStale:
 			err = untilNone(func() (int64, error) { return s.expireStale(ctx, sub, retention) })
 		default:
-			err = untilNone(func() (int64, error) { return s.cfg.Store.SweepDiscarded(ctx, sub, batchSize, retention) })
+			err = untilNone(func() (int64, error) { return s.cfg.Store.Sweeper.SweepDiscarded(ctx, sub, batchSize, retention) })
 		}
 	}
 	return err
@@ -75,10 +75,10 @@ func (s *Sweeper) discardDead(ctx context.Context, sub inboxstore.Subscription, 
 // resumeApplying makes keys due again that still have an event to apply. Old tables can have
 // such an event without a lane.
 func (s *Sweeper) resumeApplying(ctx context.Context, group string) error {
-	lanes, err := s.cfg.Store.LanesLeftApplying(ctx, group)
+	lanes, err := s.cfg.Store.Sweeper.LanesLeftApplying(ctx, group)
 	for _, l := range lanes {
 		if err == nil {
-			err = s.cfg.Transact(ctx, func(tx *sql.Tx) error { return s.cfg.Store.Replay(ctx, tx, l) })
+			err = s.cfg.Transact(ctx, func(tx *sql.Tx) error { return s.cfg.Store.Lanes.Replay(ctx, tx, l) })
 			s.cfg.Wake()
 		}
 	}
@@ -92,7 +92,7 @@ func (s *Sweeper) expireStale(ctx context.Context, sub inboxstore.Subscription, 
 		return 0, err
 	}
 	f := &inboxstore.Filter{Group: sub.Group, Topic: sub.Topic, State: string(inboxstore.StateStale), Until: before}
-	old, err := s.cfg.Store.ListByTime(ctx, f, 0, staleBatch, false)
+	old, err := s.cfg.Store.Lists.ListByTime(ctx, f, 0, staleBatch, false)
 	if err != nil || len(old) == 0 {
 		return 0, err
 	}
@@ -107,18 +107,18 @@ func (s *Sweeper) expireStale(ctx context.Context, sub inboxstore.Subscription, 
 
 // expire deletes a stale event, unless an operator has decided about it meanwhile.
 func (s *Sweeper) expire(ctx context.Context, tx *sql.Tx, p *inboxstore.Parked, why string) error {
-	return s.cfg.Store.Change(ctx, tx, p, inboxstore.Expire, func(inboxstore.Record) error {
-		if deleted, err := s.cfg.Store.DeleteStale(ctx, tx, p.Sequence); err != nil || !deleted {
+	return s.cfg.Store.Parked.Change(ctx, tx, p, inboxstore.Expire, func(inboxstore.Record) error {
+		if deleted, err := s.cfg.Store.Parked.DeleteStale(ctx, tx, p.Sequence); err != nil || !deleted {
 			return err
 		}
-		return s.cfg.Store.Note(ctx, tx, auditName, why, "expire", p.Event(), "stale: "+p.Reason)
+		return s.cfg.Store.Audit.Note(ctx, tx, auditName, why, "expire", p.Event(), "stale: "+p.Reason)
 	})
 }
 
 // sweepVersions deletes the versions of silent keys and what old backfills have stored, for the
 // subscriptions whose retention asks for it.
 func (s *Sweeper) sweepVersions(ctx context.Context, r *retentions) error {
-	err := s.cfg.Store.EachVersioned(ctx, func(group, topic string) error {
+	err := s.cfg.Store.Sweeper.EachVersioned(ctx, func(group, topic string) error {
 		sub := inboxstore.Subscription{Group: group, Topic: topic}
 		if !r.of(sub).ExpireVersions {
 			return nil
@@ -128,7 +128,7 @@ func (s *Sweeper) sweepVersions(ctx context.Context, r *retentions) error {
 	if err != nil || s.cfg.PastKeysDenied != nil {
 		return err
 	}
-	return s.cfg.Store.EachBackfilled(ctx, func(group, topic string) error {
+	return s.cfg.Store.Sweeper.EachBackfilled(ctx, func(group, topic string) error {
 		sub := inboxstore.Subscription{Group: group, Topic: topic}
 		retention := r.of(sub)
 		if !retention.ExpireVersions {
@@ -138,10 +138,10 @@ func (s *Sweeper) sweepVersions(ctx context.Context, r *retentions) error {
 		if err != nil {
 			return err
 		}
-		if last, err := s.cfg.Store.LastPast(ctx, s.cfg.DB, sub); err != nil || last.After(before) {
+		if last, err := s.cfg.Store.Backfills.LastPast(ctx, s.cfg.DB, sub); err != nil || last.After(before) {
 			return err
 		}
-		return untilNone(func() (int64, error) { return s.cfg.Store.SweepPastKeys(ctx, sub, batchSize) })
+		return untilNone(func() (int64, error) { return s.cfg.Store.Sweeper.SweepPastKeys(ctx, sub, batchSize) })
 	})
 }
 
@@ -152,12 +152,12 @@ const silentKeysMost = 200 * batchSize
 // forgetVersions deletes the versions of silent keys in small transactions, and returns their
 // number.
 func (s *Sweeper) forgetVersions(ctx context.Context, sub inboxstore.Subscription) (deleted int64, err error) {
-	keys, err := s.cfg.Store.SilentKeys(ctx, sub, silentKeysMost)
+	keys, err := s.cfg.Store.Sweeper.SilentKeys(ctx, sub, silentKeysMost)
 	for batch := range slices.Chunk(keys, batchSize) {
 		if err == nil {
 			err = s.cfg.Transact(ctx, func(tx *sql.Tx) error {
 				for _, k := range batch {
-					n, err := s.cfg.Store.ForgetVersion(ctx, tx, k)
+					n, err := s.cfg.Store.Sweeper.ForgetVersion(ctx, tx, k)
 					if deleted += n; err != nil {
 						return err
 					}

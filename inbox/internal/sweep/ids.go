@@ -43,7 +43,7 @@ func (s *Sweeper) sweepIDs(ctx context.Context, r *retentions) (deleted int64, e
 		n, last, err := s.sweepIDsAfter(ctx, r, retention, after)
 		for _, sub := range subs {
 			if err == nil && last.Sequence > 0 {
-				err = s.cfg.Store.SetSwept(ctx, sub, last)
+				err = s.cfg.Store.Sweeper.SetSwept(ctx, sub, last)
 			}
 		}
 		if deleted += n; err != nil {
@@ -56,7 +56,7 @@ func (s *Sweeper) sweepIDs(ctx context.Context, r *retentions) (deleted int64, e
 // swept returns the sequence up to which none of subs has ids.
 func (s *Sweeper) swept(ctx context.Context, subs []inboxstore.Subscription) (lowest int64, err error) {
 	for i, sub := range subs {
-		sequence, err := s.cfg.Store.Swept(ctx, sub)
+		sequence, err := s.cfg.Store.Sweeper.Swept(ctx, sub)
 		if err != nil || sequence == 0 {
 			return 0, err
 		}
@@ -71,7 +71,7 @@ func (s *Sweeper) swept(ctx context.Context, subs []inboxstore.Subscription) (lo
 // an id that stays, and after which the next sweep can continue.
 func (s *Sweeper) sweepIDsAfter(ctx context.Context, r *retentions, age time.Duration, after int64) (deleted int64, last inboxstore.AgedID, err error) {
 	for complete := true; ; { // complete: no id of this retention was left behind
-		page, err := s.cfg.Store.IDsAfter(ctx, after, batchSize)
+		page, err := s.cfg.Store.Sweeper.IDsAfter(ctx, after, batchSize)
 		if err != nil || !slices.ContainsFunc(page, func(id inboxstore.AgedID) bool { return id.Age > age }) {
 			return deleted, last, err
 		}
@@ -89,7 +89,7 @@ func (s *Sweeper) sweepIDsAfter(ctx context.Context, r *retentions, age time.Dur
 			after = id.Sequence
 		}
 		if err := dialect.RetryDeadlocks(ctx, func() error {
-			n, err := s.cfg.Store.SweepIDs(ctx, expired, age)
+			n, err := s.cfg.Store.Sweeper.SweepIDs(ctx, expired, age)
 			deleted += n
 			return err
 		}); err != nil {
@@ -100,11 +100,11 @@ func (s *Sweeper) sweepIDsAfter(ctx context.Context, r *retentions, age time.Dur
 
 // sweepAttempts uses the longest retention of each group, because attempt counts name no topic.
 func (s *Sweeper) sweepAttempts(ctx context.Context, r *retentions) error {
-	groups, err := s.cfg.Store.GroupsWithAttempts(ctx)
+	groups, err := s.cfg.Store.Sweeper.GroupsWithAttempts(ctx)
 	for _, group := range groups {
 		if retention := longest(r.ofGroup(group)).IDs; retention > 0 {
 			retention = max(retention, retention+attemptsMargin) // the sum may overflow
-			err = errors.Join(err, untilNone(func() (int64, error) { return s.cfg.Store.SweepAttempts(ctx, group, batchSize, retention) }))
+			err = errors.Join(err, untilNone(func() (int64, error) { return s.cfg.Store.Sweeper.SweepAttempts(ctx, group, batchSize, retention) }))
 		}
 	}
 	return err

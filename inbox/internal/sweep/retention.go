@@ -89,7 +89,7 @@ const unchosenStale = 30 * 24 * time.Hour
 func (s *Sweeper) retentions(ctx context.Context, starting bool, of brokers) (*retentions, error) {
 	groups := s.cfg.Served.topics()
 	own := s.cfg.Own
-	known, err := s.cfg.Store.Retentions(ctx)
+	known, err := s.cfg.Store.Subscriptions.Retentions(ctx)
 	subs := subscriptionsOf(groups, known)
 	if err == nil {
 		s.warnOfSuccessors(ctx, subs, known)
@@ -101,7 +101,7 @@ func (s *Sweeper) retentions(ctx context.Context, starting bool, of brokers) (*r
 		_, stored := known[sub]
 		startingBus := sub.Topic == "" && !stored && s.cfg.Served.onBus(sub.Group)
 		if err == nil && known[sub] != own && !startingBus {
-			err = dialect.RetryDeadlocks(ctx, func() error { return s.cfg.Store.SetRetention(ctx, sub, own) })
+			err = dialect.RetryDeadlocks(ctx, func() error { return s.cfg.Store.Subscriptions.SetRetention(ctx, sub, own) })
 		}
 		known[sub] = own
 	}

@@ -44,7 +44,7 @@ func (s *Sweeper) storeTypes(ctx context.Context, patience time.Duration, known 
 	defer cancel()
 	for key, value := range s.cfg.Served.types.Range {
 		sub, t := key.(inboxstore.Subscription), value.(consume.Types).Measured(asking)
-		err = errors.Join(err, s.cfg.Store.UpdateTypes(ctx, sub, s.withReading(t.After, t, known[sub])))
+		err = errors.Join(err, s.cfg.Store.Subscriptions.UpdateTypes(ctx, sub, s.withReading(t.After, t, known[sub])))
 	}
 	return err
 }
@@ -82,7 +82,7 @@ func (s *Sweeper) confirmTypes(ctx context.Context, patience time.Duration) erro
 			continue
 		}
 		t = t.Measured(asking)
-		err := s.cfg.Store.UpdateTypes(ctx, sub, s.withReading(t.Confirm, t, known[sub]))
+		err := s.cfg.Store.Subscriptions.UpdateTypes(ctx, sub, s.withReading(t.Confirm, t, known[sub]))
 		if err != nil && dialect.TroubleOf(err) != dialect.Denied { // each sweep reports missing rights
 			return err
 		}

@@ -131,7 +131,7 @@ func (s *Sweeper) sweep(ctx context.Context, starting bool) (int64, error) {
 		settingsErr,
 		sweepError("sweep ids", err),
 		sweepError("sweep attempts", s.sweepAttempts(ctx, r)),
-		sweepError("group dead letters", untilNone(func() (int64, error) { return s.cfg.Store.FindCauses(ctx, batchSize) })),
+		sweepError("group dead letters", untilNone(func() (int64, error) { return s.cfg.Store.Causes.FindCauses(ctx, batchSize) })),
 		sweepError("sweep dead letters", s.sweepLetters(ctx, r)),
 		sweepError("sweep versions", s.sweepVersions(ctx, r)),
 		sweepError("sweep sagas", untilNone(func() (int64, error) { return sagastore.New(s.cfg.DB, s.cfg.Store.Dialect).Sweep(ctx, batchSize) })),

@@ -15,7 +15,7 @@ import (
 //     They only move to new places.
 
 // StopReplays keeps all parked events of a subscription from their replay until its backfill ends.
-func (s *Store) StopReplays(ctx context.Context, tx *sql.Tx, b *Backfill) error {
+func (s *Backfills) StopReplays(ctx context.Context, tx *sql.Tx, b *Backfill) error {
 	_, err := s.Exec(ctx, tx, `UPDATE seambus_held SET up_to = 0 WHERE `+ofLane, b.Group, b.Topic, everyKey)
 	return err
 }
@@ -26,13 +26,13 @@ func (s *Store) StopReplays(ctx context.Context, tx *sql.Tx, b *Backfill) error 
 // An event that was parked before the backfill moves to its number and keeps its state. Otherwise
 // it would precede the older events of its key. Other events stay as they are. One that has not
 // arrived yet will be parked behind all these numbers.
-func (s *Store) ParkAgain(ctx context.Context, tx *sql.Tx, b *Backfill, events []*Parked) (again []*Parked, err error) {
+func (s *Backfills) ParkAgain(ctx context.Context, tx *sql.Tx, b *Backfill, events []*Parked) (again []*Parked, err error) {
 	if err := s.lockEvents(ctx, tx, events); err != nil {
 		return nil, err
 	}
 	for i, p := range events {
 		p.Sequence = b.Next + int64(i)
-		r, err := s.find(ctx, tx, p.Event(), "")
+		r, err := s.parked.find(ctx, tx, p.Event(), "")
 		if err != nil {
 			return nil, err
 		}
@@ -54,17 +54,17 @@ func (s *Store) ParkAgain(ctx context.Context, tx *sql.Tx, b *Backfill, events [
 }
 
 // lockEvents locks the ids of events, and then their lanes. The end of the backfill settles the lanes.
-func (s *Store) lockEvents(ctx context.Context, tx *sql.Tx, events []*Parked) error {
+func (s *Backfills) lockEvents(ctx context.Context, tx *sql.Tx, events []*Parked) error {
 	lanes := make([]Lane, len(events))
 	for i, p := range events {
-		if err := s.lockID(ctx, tx, p.Event(), StateApplying); err != nil {
+		if err := s.parked.lockID(ctx, tx, p.Event(), StateApplying); err != nil {
 			return err
 		}
 		lanes[i] = p.In()
 	}
 	slices.SortFunc(lanes, Lane.Compare)
 	for _, l := range slices.Compact(lanes) {
-		if err := s.lockLane(ctx, tx, l); err != nil {
+		if err := s.lanes.lockLane(ctx, tx, l); err != nil {
 			return err
 		}
 	}
@@ -73,7 +73,7 @@ func (s *Store) lockEvents(ctx context.Context, tx *sql.Tx, events []*Parked) er
 
 // parkHandled replaces the id of an applied event by the parked event. It returns false if the id
 // belongs to an event without an effect.
-func (s *Store) parkHandled(ctx context.Context, tx *sql.Tx, p *Parked, r Record) (applied bool, err error) {
+func (s *Backfills) parkHandled(ctx context.Context, tx *sql.Tx, p *Parked, r Record) (applied bool, err error) {
 	applied, err = s.change(ctx, tx, `DELETE FROM seambus_inbox WHERE `+isEvent+` AND stale = 0`, p.Group, p.Source, p.ID, p.Topic)
 	if err != nil || !applied {
 		return false, err
@@ -83,11 +83,11 @@ func (s *Store) parkHandled(ctx context.Context, tx *sql.Tx, p *Parked, r Record
 			return false, err
 		}
 	}
-	return true, s.appendStale(ctx, tx, p)
+	return true, s.parked.appendStale(ctx, tx, p)
 }
 
 // moveWaiting gives a parked event another number, if it may still reach the handler in its order.
-func (s *Store) moveWaiting(ctx context.Context, tx *sql.Tx, from, to int64) error {
+func (s *Backfills) moveWaiting(ctx context.Context, tx *sql.Tx, from, to int64) error {
 	_, err := s.Exec(ctx, tx, `UPDATE seambus_parked SET seq = $2 WHERE seq = $1 AND (state = 'dead' OR `+Replay.allowed()+`)`, from, to)
 	return err
 }

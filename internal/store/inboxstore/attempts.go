@@ -13,11 +13,15 @@ import (
 	"github.com/seambus/seambus/internal/db/dialect"
 )
 
+// AttemptCounts counts the attempts of events across restarts, and knows the runs that have made
+// them.
+type AttemptCounts struct{ *database }
+
 const beginAttempt = `INSERT INTO seambus_attempts (grp, source, event_id, attempts, began_at, updated_at)
 VALUES ($1, $2, $3, 1, {now}, {now}) ON CONFLICT (grp, source, event_id) DO UPDATE SET updated_at = excluded.updated_at, attempts = `
 
-// BeginAttempt counts one more attempt of an event and returns the new count.
-func (s *Store) BeginAttempt(ctx context.Context, group, source, id string) (n int, err error) {
+// Begin counts one more attempt of an event and returns the new count.
+func (s *AttemptCounts) Begin(ctx context.Context, group, source, id string) (n int, err error) {
 	if s.Name() != dialect.MySQL {
 		err = s.Row(ctx, s.db, beginAttempt+`seambus_attempts.attempts + 1 RETURNING attempts`, group, source, id).Scan(&n)
 		return n, err
@@ -43,9 +47,9 @@ func AttemptsSource(source, topic string) string {
 	return sourceFor(source, topic)
 }
 
-// AdoptAttempts adds the attempts that are stored under the plain source, as in the first format, to the
+// Adopt adds the attempts that are stored under the plain source, as in the first format, to the
 // first attempt under successor, the result of [AttemptsSource]. It returns the new count.
-func (s *Store) AdoptAttempts(ctx context.Context, group, source, successor, id string) (n int, err error) {
+func (s *AttemptCounts) Adopt(ctx context.Context, group, source, successor, id string) (n int, err error) {
 	var text string
 	err = s.Row(ctx, s.db, `SELECT attempts, history FROM seambus_attempts WHERE grp = $1 AND source = $2 AND event_id = $3`,
 		group, source, id).Scan(&n, &text)
@@ -57,13 +61,13 @@ func (s *Store) AdoptAttempts(ctx context.Context, group, source, successor, id 
 WHERE grp = $1 AND source = $2 AND event_id = $3`, group, successor, id, n, text)
 	}
 	if err == nil {
-		err = s.ForgetAttempts(ctx, group, source, id)
+		err = s.Forget(ctx, group, source, id)
 	}
 	return n + 1, err
 }
 
-// GiveBackAttempt subtracts one attempt, but never goes below zero.
-func (s *Store) GiveBackAttempt(ctx context.Context, group, source, id string) error {
+// GiveBack subtracts one attempt, but never goes below zero.
+func (s *AttemptCounts) GiveBack(ctx context.Context, group, source, id string) error {
 	_, err := s.Exec(ctx, s.db, `UPDATE seambus_attempts SET attempts = attempts - 1
 WHERE grp = $1 AND source = $2 AND event_id = $3 AND attempts > 0`, group, source, id)
 	return err
@@ -76,8 +80,8 @@ type AttemptHistory struct {
 	Began    time.Time       // start of the first attempt
 }
 
-// AttemptHistory returns the attempts of an event.
-func (s *Store) AttemptHistory(ctx context.Context, group, source, id string) (h AttemptHistory, err error) {
+// History returns the attempts of an event.
+func (s *AttemptCounts) History(ctx context.Context, group, source, id string) (h AttemptHistory, err error) {
 	var text string
 	var micros int64
 	err = s.Row(ctx, s.db, `SELECT attempts, history, {micros began_at} FROM seambus_attempts WHERE grp = $1 AND source = $2 AND event_id = $3`,
@@ -92,8 +96,8 @@ func (s *Store) AttemptHistory(ctx context.Context, group, source, id string) (h
 	return h, err
 }
 
-// NoteAttempts replaces the failures that are stored for an event.
-func (s *Store) NoteAttempts(ctx context.Context, group, source, id string, h []event.Failure) error {
+// Note replaces the failures that are stored for an event.
+func (s *AttemptCounts) Note(ctx context.Context, group, source, id string, h []event.Failure) error {
 	text, err := encodeHistory(h)
 	if err != nil {
 		return err
@@ -102,8 +106,8 @@ func (s *Store) NoteAttempts(ctx context.Context, group, source, id string, h []
 	return err
 }
 
-// ForgetAttempts deletes the count and the failures of an event.
-func (s *Store) ForgetAttempts(ctx context.Context, group, source, id string) error {
+// Forget deletes the count and the failures of an event.
+func (s *AttemptCounts) Forget(ctx context.Context, group, source, id string) error {
 	_, err := s.Exec(ctx, s.db, `DELETE FROM seambus_attempts WHERE grp = $1 AND source = $2 AND event_id = $3`, group, source, id)
 	return err
 }
@@ -114,7 +118,7 @@ func (s *Store) ForgetAttempts(ctx context.Context, group, source, id string) er
 func runsSource(topic string) string { return sourceFor("seambus:runs", topic) }
 
 // RenewRun stores that a run of a subscription lives for ttl more.
-func (s *Store) RenewRun(ctx context.Context, sub Subscription, run string, ttl time.Duration) error {
+func (s *AttemptCounts) RenewRun(ctx context.Context, sub Subscription, run string, ttl time.Duration) error {
 	_, err := s.Exec(ctx, s.db, `INSERT INTO seambus_attempts (grp, source, event_id, attempts, began_at, updated_at)
 VALUES ($1, $2, $3, 0, {now}, {later $4}) ON CONFLICT (grp, source, event_id) DO UPDATE SET updated_at = excluded.updated_at`,
 		sub.Group, runsSource(sub.Topic), run, ttl.Microseconds())
@@ -122,7 +126,7 @@ VALUES ($1, $2, $3, 0, {now}, {later $4}) ON CONFLICT (grp, source, event_id) DO
 }
 
 // ExpiredRuns returns when each run has expired that was neither renewed nor forgotten, by this process's clock.
-func (s *Store) ExpiredRuns(ctx context.Context, sub Subscription) (map[string]time.Time, error) {
+func (s *AttemptCounts) ExpiredRuns(ctx context.Context, sub Subscription) (map[string]time.Time, error) {
 	expired := make(map[string]time.Time)
 	err := s.Rows(ctx, s.db, func(rows *sql.Rows) error {
 		var run string
@@ -136,6 +140,6 @@ func (s *Store) ExpiredRuns(ctx context.Context, sub Subscription) (map[string]t
 }
 
 // ForgetRun deletes a run.
-func (s *Store) ForgetRun(ctx context.Context, sub Subscription, run string) error {
-	return s.ForgetAttempts(ctx, sub.Group, runsSource(sub.Topic), run)
+func (s *AttemptCounts) ForgetRun(ctx context.Context, sub Subscription, run string) error {
+	return s.Forget(ctx, sub.Group, runsSource(sub.Topic), run)
 }

@@ -16,13 +16,22 @@ import (
 	"github.com/seambus/seambus/internal/events/metadata"
 )
 
+// Backfills parks past events for a backfill or a repair, and keeps live events behind them.
+type Backfills struct {
+	*database
+
+	ids    *IDs
+	parked *ParkedEvents
+	lanes  *Lanes
+}
+
 // A backfill parks past events of a topic for one group. They are handled before the live events
 // that arrive meanwhile:
 //
 //   - While it runs, seambus_held has a row with an empty key, which holds all keys of the topic for
 //     this group. An event without a key has no order, so it is never held.
-//   - Past events get numbers that [Store.BeginBackfill] has reserved. Live events are parked with
-//     higher numbers. [Store.Head] returns only the past events until the backfill has ended.
+//   - Past events get numbers that [Backfills.Begin] has reserved. Live events are parked with
+//     higher numbers. [Lanes.Head] returns only the past events until the backfill has ended.
 //   - The row is in the state 'replay', so the group's processes find it among the lanes that are
 //     due, and lease it. This shows that the group is subscribed.
 
@@ -45,8 +54,8 @@ type Backfill struct {
 	Began, Finished time.Time
 }
 
-// Backfill returns the last backfill of a group and topic. It returns false if there was none.
-func (s *Store) Backfill(ctx context.Context, q dialect.Querier, group, topic string) (b Backfill, found bool, err error) {
+// Find returns the last backfill of a group and topic. It returns false if there was none.
+func (s *Backfills) Find(ctx context.Context, q dialect.Querier, group, topic string) (b Backfill, found bool, err error) {
 	var began, finished int64
 	b.Group, b.Topic = group, topic
 	err = s.Row(ctx, q, `SELECT first_seq, next_seq, position, events, began_at, finished_at FROM seambus_backfills WHERE grp = $1 AND topic = $2`,
@@ -58,9 +67,9 @@ func (s *Store) Backfill(ctx context.Context, q dialect.Querier, group, topic st
 	return b, err == nil, err
 }
 
-// Backfills returns the subscriptions whose live events wait for a backfill, and since when. It reads
+// Running returns the subscriptions whose live events wait for a backfill, and since when. It reads
 // a table on which every service has rights.
-func (s *Store) Backfills(ctx context.Context) ([]Backfill, error) {
+func (s *Backfills) Running(ctx context.Context) ([]Backfill, error) {
 	return dbpool.Collect(ctx, s.Runner, s.db, func(rows *sql.Rows) (b Backfill, err error) {
 		var began int64
 		err = rows.Scan(&b.Group, &b.Topic, &began)
@@ -69,18 +78,9 @@ func (s *Store) Backfills(ctx context.Context) ([]Backfill, error) {
 	}, `SELECT grp, topic, {micros since} FROM seambus_held WHERE partition_key = $1 ORDER BY grp, topic`, everyKey)
 }
 
-// LockSQLite takes SQLite's write lock. Call it first in a transaction that reads before it writes:
-// after a read, SQLite refuses the lock instead of waiting for it.
-func (s *Store) LockSQLite(ctx context.Context, tx *sql.Tx) (err error) {
-	if !s.Shared() {
-		_, err = s.Exec(ctx, tx, `DELETE FROM seambus_backfills WHERE 1 = 0`)
-	}
-	return err
-}
-
-// BeginBackfill reserves numbers for past events and holds all keys of the topic for the group. It
+// Begin reserves numbers for past events and holds all keys of the topic for the group. It
 // replaces the record of an earlier backfill, which must have ended.
-func (s *Store) BeginBackfill(ctx context.Context, tx *sql.Tx, group, topic string) (b Backfill, err error) {
+func (s *Backfills) Begin(ctx context.Context, tx *sql.Tx, group, topic string) (b Backfill, err error) {
 	b = Backfill{Group: group, Topic: topic, Began: time.Now()}
 	if b.First, err = s.reserve(ctx, tx, BackfillEvents); err != nil {
 		return b, fmt.Errorf("reserve numbers: %w", err)
@@ -104,7 +104,7 @@ func (s *Store) BeginBackfill(ctx context.Context, tx *sql.Tx, group, topic stri
 
 // reserve returns the first of n numbers for parked events. Events that are parked later in the
 // usual way get higher numbers.
-func (s *Store) reserve(ctx context.Context, tx *sql.Tx, n int64) (first int64, err error) {
+func (s *Backfills) reserve(ctx context.Context, tx *sql.Tx, n int64) (first int64, err error) {
 	// Two backfills that begin at the same time must not get the same numbers.
 	if _, err := s.Exec(ctx, tx, `UPDATE seambus_migrations SET name = name WHERE set_name = 'inbox' AND version = 1`); err != nil {
 		return 0, err
@@ -120,7 +120,7 @@ func (s *Store) reserve(ctx context.Context, tx *sql.Tx, n int64) (first int64, 
 	mark := &Parked{Lane: lanePrefix, State: "discarded"}
 	mark.DeadLetter = event.DeadLetter{ID: "backfill", Message: new(message.Message), Time: time.Now()}
 	for range 2 {
-		if err := s.Append(ctx, tx, mark); err != nil {
+		if err := s.parked.Append(ctx, tx, mark); err != nil {
 			return 0, err
 		}
 		if err := s.Row(ctx, tx, `SELECT seq FROM seambus_parked WHERE `+isParkedEvent, mark.Event().rowArgs()...).Scan(&mark.Sequence); err != nil {
@@ -137,7 +137,7 @@ func (s *Store) reserve(ctx context.Context, tx *sql.Tx, n int64) (first int64, 
 
 // Subscribed reports whether a process of the group has found the running backfill. held is false
 // if the keys of the topic are not held any more.
-func (s *Store) Subscribed(ctx context.Context, group, topic string) (subscribed, held bool, err error) {
+func (s *Backfills) Subscribed(ctx context.Context, group, topic string) (subscribed, held bool, err error) {
 	err = s.Row(ctx, s.db, `SELECT coalesce({micros not_before}, 0) > 0 FROM seambus_held WHERE `+ofLane, group, topic, everyKey).Scan(&subscribed)
 	if errors.Is(err, sql.ErrNoRows) {
 		return false, false, nil
@@ -148,7 +148,7 @@ func (s *Store) Subscribed(ctx context.Context, group, topic string) (subscribed
 // Advance records that past events were parked up to a position of their source. It returns false
 // if another process has advanced or ended the backfill, or if the keys are not held any more. The
 // transaction must then be rolled back.
-func (s *Store) Advance(ctx context.Context, tx *sql.Tx, b *Backfill, events int64, position string) (bool, error) {
+func (s *Backfills) Advance(ctx context.Context, tx *sql.Tx, b *Backfill, events int64, position string) (bool, error) {
 	return s.change(ctx, tx, `UPDATE seambus_backfills SET next_seq = next_seq + $4, events = events + $4, position = $5
 WHERE grp = $1 AND topic = $2 AND next_seq = $3 AND finished_at = 0
   AND EXISTS (SELECT 1 FROM seambus_held WHERE grp = $1 AND topic = $2 AND partition_key = '')`, b.Group, b.Topic, b.Next, events, position)
@@ -156,14 +156,14 @@ WHERE grp = $1 AND topic = $2 AND next_seq = $3 AND finished_at = 0
 
 // ParkPast parks past events, which have the numbers from b.Next on. If an event has also arrived
 // live and is parked, it moves to this place. An event that was parked before the backfill stays.
-func (s *Store) ParkPast(ctx context.Context, tx *sql.Tx, b *Backfill, events []*Parked) error {
+func (s *Backfills) ParkPast(ctx context.Context, tx *sql.Tx, b *Backfill, events []*Parked) error {
 	lanes := make([]Lane, len(events))
 	for i, p := range events {
 		lanes[i], p.Sequence = p.In(), b.Next+int64(i)
 	}
 	slices.SortFunc(lanes, Lane.Compare) // batches of live events lock the lanes in the same order
 	for _, l := range slices.Compact(lanes) {
-		if err := s.Replay(ctx, tx, l); err != nil {
+		if err := s.lanes.Replay(ctx, tx, l); err != nil {
 			return err
 		}
 	}
@@ -173,9 +173,9 @@ func (s *Store) ParkPast(ctx context.Context, tx *sql.Tx, b *Backfill, events []
 	}
 	for _, p := range events {
 		if p.StaleVersion == "" {
-			err = s.Append(ctx, tx, p)
+			err = s.parked.Append(ctx, tx, p)
 		} else { // a repair out of order
-			err = s.appendStale(ctx, tx, p)
+			err = s.parked.appendStale(ctx, tx, p)
 		}
 		if err != nil {
 			return err
@@ -187,7 +187,7 @@ func (s *Store) ParkPast(ctx context.Context, tx *sql.Tx, b *Backfill, events []
 // Past counts the past events that are not handled yet, without dead letters. due leaves out those
 // behind dead letters that hold their lanes. There may be a million of these, so Past reads only the
 // lanes that are being replayed for it. Each count ends at limit.
-func (s *Store) Past(ctx context.Context, b *Backfill, limit int) (waiting, due int, err error) {
+func (s *Backfills) Past(ctx context.Context, b *Backfill, limit int) (waiting, due int, err error) {
 	const (
 		isPast = `seq >= $1 AND seq < $2 AND state IN ('held', 'ready')`
 		inLane = ` AND grp = $4 AND topic = $5 AND partition_key `
@@ -204,9 +204,9 @@ func (s *Store) Past(ctx context.Context, b *Backfill, limit int) (waiting, due 
 	return waiting, due, err
 }
 
-// EndBackfill releases the keys that are held for a backfill. The live events that wait are then
+// End releases the keys that are held for a backfill. The live events that wait are then
 // handled after the past events of their keys. It returns false if no backfill is unfinished.
-func (s *Store) EndBackfill(ctx context.Context, tx *sql.Tx, group, topic string) (bool, error) {
+func (s *Backfills) End(ctx context.Context, tx *sql.Tx, group, topic string) (bool, error) {
 	ended, err := s.change(ctx, tx, `UPDATE seambus_backfills SET finished_at = $3 WHERE grp = $1 AND topic = $2 AND finished_at = 0`,
 		group, topic, dialect.Micros(time.Now()))
 	if err != nil || !ended {
@@ -222,22 +222,8 @@ func (s *Store) EndBackfill(ctx context.Context, tx *sql.Tx, group, topic string
 	return true, err
 }
 
-// holdForPast holds the lane of a live event if a backfill runs. The backfill cannot end before the
-// transaction does.
-func (s *Store) holdForPast(ctx context.Context, tx *sql.Tx, l Lane) (held bool, err error) {
-	err = s.Row(ctx, tx, `SELECT 1 FROM seambus_held WHERE `+ofLane+` {postgres FOR KEY SHARE}{mysql LOCK IN SHARE MODE}`, l.Group, l.Topic, everyKey).Scan(&held)
-	if errors.Is(err, sql.ErrNoRows) {
-		return false, nil
-	}
-	if err == nil {
-		_, err = s.Exec(ctx, tx, `INSERT INTO seambus_held (grp, topic, partition_key, state, since) VALUES ($1, $2, $3, 'held', {now})
-ON CONFLICT (grp, topic, partition_key) DO UPDATE SET touched = seambus_held.touched + 1`, l.Group, l.Topic, l.Key)
-	}
-	return held, err
-}
-
 // HandlesKeys reports whether a group has handled events with a key on a topic.
-func (s *Store) HandlesKeys(ctx context.Context, q dialect.Querier, group, topic string) (handles bool, err error) {
+func (s *Backfills) HandlesKeys(ctx context.Context, q dialect.Querier, group, topic string) (handles bool, err error) {
 	err = s.slow.Row(ctx, q, `SELECT EXISTS (SELECT 1 FROM seambus_versions WHERE grp = $1 AND topic = $2)
   OR EXISTS (SELECT 1 FROM seambus_inbox WHERE grp = $1 AND topic = $2 AND partition_key <> '')`, group, topic).Scan(&handles)
 	return handles, err

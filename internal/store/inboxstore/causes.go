@@ -13,6 +13,13 @@ import (
 	"github.com/seambus/seambus/internal/db/dialect"
 )
 
+// Causes groups dead letters by their cause, and stores operators' notes on the causes.
+type Causes struct {
+	*database
+
+	lists *Lists
+}
+
 // Cause is a group of dead letters with the same cause.
 type Cause struct {
 	ID          string
@@ -34,8 +41,8 @@ type CauseNote struct {
 	At             time.Time
 }
 
-// NoteCause writes a note in place of the earlier one. An empty text removes it.
-func (s *Store) NoteCause(ctx context.Context, id string, n CauseNote) error {
+// Note writes a note in place of the earlier one. An empty text removes it.
+func (s *Causes) Note(ctx context.Context, id string, n CauseNote) error {
 	if n.Text == "" {
 		_, err := s.Exec(ctx, s.db, `DELETE FROM seambus_notes WHERE cause = $1`, id)
 		return err
@@ -46,7 +53,7 @@ ON CONFLICT (cause) DO UPDATE SET who = excluded.who, note = excluded.note, link
 }
 
 // notesFrom returns the notes about the causes from first to last.
-func (s *Store) notesFrom(ctx context.Context, first, last string) (map[string]CauseNote, error) {
+func (s *Causes) notesFrom(ctx context.Context, first, last string) (map[string]CauseNote, error) {
 	notes := make(map[string]CauseNote)
 	err := s.slow.Rows(ctx, s.db, func(rows *sql.Rows) error {
 		var id string
@@ -60,9 +67,9 @@ func (s *Store) notesFrom(ctx context.Context, first, last string) (map[string]C
 	return notes, err
 }
 
-// Causes returns causes in the order of their ids, after a given id. It counts the letters of each
+// List returns causes in the order of their ids, after a given id. It counts the letters of each
 // only up to a limit.
-func (s *Store) Causes(ctx context.Context, after string, since time.Time, limit, most int) (all []Cause, err error) {
+func (s *Causes) List(ctx context.Context, after string, since time.Time, limit, most int) (all []Cause, err error) {
 	recent, err := s.firstSince(ctx, since)
 	if err != nil {
 		return nil, err
@@ -80,8 +87,8 @@ func (s *Store) Causes(ctx context.Context, after string, since time.Time, limit
 	return s.describeCauses(ctx, all, since)
 }
 
-// LargestCauses returns the causes with the most letters among the latest dead letters, largest first.
-func (s *Store) LargestCauses(ctx context.Context, since time.Time, latest, limit, most int) ([]Cause, error) {
+// Largest returns the causes with the most letters among the latest dead letters, largest first.
+func (s *Causes) Largest(ctx context.Context, since time.Time, latest, limit, most int) ([]Cause, error) {
 	recent, err := s.firstSince(ctx, since)
 	if err != nil {
 		return nil, err
@@ -105,10 +112,10 @@ WHERE cause <> '' GROUP BY cause ORDER BY count(*) DESC, cause LIMIT $2`, latest
 
 // LatestLetters returns the latest dead letters, newest first, and then the latest letter of each of the
 // first causes that is not among them. They have no payloads.
-func (s *Store) LatestLetters(ctx context.Context, latest, causes int) ([]Parked, error) {
-	q := s.selectParked("seambus_parked_state", false)
+func (s *Causes) LatestLetters(ctx context.Context, latest, causes int) ([]Parked, error) {
+	q := selectParked("seambus_parked_state", false)
 	q.Add(` WHERE state >= 'dead' AND state <= 'dead' ORDER BY state DESC, seq DESC LIMIT ?`, latest)
-	all, err := s.list(ctx, q)
+	all, err := s.lists.list(ctx, q)
 	if err != nil || len(all) < latest {
 		return all, err
 	}
@@ -130,17 +137,17 @@ func (s *Store) LatestLetters(ctx context.Context, latest, causes int) ([]Parked
 }
 
 // letters returns the parked events with these sequences, newest first and without payloads.
-func (s *Store) letters(ctx context.Context, wanted dialect.List) ([]Parked, error) {
+func (s *Causes) letters(ctx context.Context, wanted dialect.List) ([]Parked, error) {
 	if wanted == nil {
 		return nil, nil
 	}
-	q := s.selectParked("", false)
+	q := selectParked("", false)
 	q.Add(` WHERE seq {in ?} ORDER BY seq DESC`, wanted)
-	return s.list(ctx, q)
+	return s.lists.list(ctx, q)
 }
 
-// Cause returns one cause. Its count is zero if no dead letter has it.
-func (s *Store) Cause(ctx context.Context, id string, since time.Time, most int) (Cause, error) {
+// ByID returns one cause. Its count is zero if no dead letter has it.
+func (s *Causes) ByID(ctx context.Context, id string, since time.Time, most int) (Cause, error) {
 	recent, err := s.firstSince(ctx, since)
 	if err != nil {
 		return Cause{}, err
@@ -158,7 +165,7 @@ func (s *Store) Cause(ctx context.Context, id string, since time.Time, most int)
 
 // firstSince returns the sequence number of the first event that was parked since a time. Events
 // that were parked later have higher numbers. The result is null if no event was.
-func (s *Store) firstSince(ctx context.Context, since time.Time) (first sql.NullInt64, err error) {
+func (s *Causes) firstSince(ctx context.Context, since time.Time) (first sql.NullInt64, err error) {
 	err = s.slow.Row(ctx, s.db, `SELECT seq FROM seambus_parked {index seambus_parked_time} WHERE parked_at >= $1 ORDER BY parked_at, seq LIMIT 1`,
 		dialect.Micros(since)).Scan(&first)
 	if errors.Is(err, sql.ErrNoRows) {
@@ -180,7 +187,7 @@ FROM (SELECT seq` + lastOnes + `$2) n`
 
 // countCause counts the letters of a cause. It sets only the sequence numbers of First and Last. It
 // also returns the id of the next cause, which is empty after the last cause.
-func (s *Store) countCause(ctx context.Context, id string, recent sql.NullInt64, most int) (c Cause, next string, err error) {
+func (s *Causes) countCause(ctx context.Context, id string, recent sql.NullInt64, most int) (c Cause, next string, err error) {
 	var first, last sql.NullInt64
 	var following sql.NullString
 	if id == "" { // all waiting events have this cause, and a search for its letters would read them
@@ -197,7 +204,7 @@ func (s *Store) countCause(ctx context.Context, id string, recent sql.NullInt64,
 
 // describeCauses adds the notes and the first and last letters, with one query for all causes. It
 // leaves out causes whose letters are gone.
-func (s *Store) describeCauses(ctx context.Context, all []Cause, since time.Time) ([]Cause, error) {
+func (s *Causes) describeCauses(ctx context.Context, all []Cause, since time.Time) ([]Cause, error) {
 	var wanted dialect.List
 	for i := range all {
 		wanted = append(wanted, all[i].First.Sequence, all[i].Last.Sequence)
@@ -233,7 +240,7 @@ func (s *Store) describeCauses(ctx context.Context, all []Cause, since time.Time
 // correctTimes corrects the times and the recent letters of the causes with few letters. Letters are
 // numbered in the order of their times, but a redriven one that fails again keeps its number and gets
 // a new time.
-func (s *Store) correctTimes(ctx context.Context, all []Cause, since time.Time) error {
+func (s *Causes) correctTimes(ctx context.Context, all []Cause, since time.Time) error {
 	few := make(map[string]*Cause)
 	for i := range all {
 		if all[i].Count <= fewLetters {
@@ -262,7 +269,7 @@ FROM seambus_parked {index seambus_parked_cause} WHERE state = 'dead' AND `, dia
 
 // FindCauses sets the cause of parked events that have none, at most limit of them. It
 // returns their number.
-func (s *Store) FindCauses(ctx context.Context, limit int) (int64, error) {
+func (s *Causes) FindCauses(ctx context.Context, limit int) (int64, error) {
 	found, err := dbpool.Collect(ctx, s.slow, s.db, func(rows *sql.Rows) (p Parked, err error) {
 		err = rows.Scan(&p.Sequence, &p.Revision, &p.State, &p.Group, &p.Topic, &p.Type, &p.Class, &p.Reason)
 		return p, err

@@ -5,14 +5,25 @@ import (
 	"context"
 	"database/sql"
 	"errors"
-	"fmt"
-	"math"
-	"strconv"
 
 	"github.com/seambus/seambus/internal/consume"
 	"github.com/seambus/seambus/internal/db/dbpool"
 	"github.com/seambus/seambus/internal/db/dialect"
 )
+
+// Claims decides whether an event may reach its handler. It stores the event's id and version in
+// the handler's transaction.
+type Claims struct {
+	*database
+
+	ids    *IDs
+	parked *ParkedEvents
+	lanes  *Lanes
+
+	confirm string // see [Claims.Confirm]
+	blocks  bool   // see claimInBlock
+	batches bool   // the steps of a claim on PostgreSQL are two statements
+}
 
 // Claim says whether a transaction may handle an event.
 type Claim int
@@ -35,7 +46,7 @@ const (
 
 // The claim of a new event takes one round trip. It must read seambus_parked after it has locked the
 // id. SQLite locks before it reads, PostgreSQL has two steps, MariaDB runs a block of statements, and
-// MySQL needs [Store.Confirm].
+// MySQL needs [Claims.Confirm].
 const (
 	heldKey   = `SELECT 1 FROM seambus_held WHERE grp = $1 AND topic = $4 AND partition_key`
 	heldRow   = heldKey + ` IN ($5, '')`
@@ -77,17 +88,38 @@ func advanceText(name dialect.Name) string {
 	return advanceStart + unlessLater
 }
 
+// prepare chooses the way of claiming that suits the database, and prepares the statements that run
+// for each event.
+func (s *Claims) prepare(ctx context.Context) error {
+	texts := []string{insertIDText, advanceText(s.Name())}
+	if s.Name() == dialect.Postgres {
+		batches, err := s.Pool.SendsBatches(ctx)
+		if err != nil {
+			return err
+		}
+		s.batches = batches && !s.Raised
+		texts = append(texts, withKey.joined, withoutKey.joined)
+	} else if s.blocks = s.prepareBlocks(ctx); !s.blocks {
+		texts = append(texts, claimText(s.Name(), true), claimText(s.Name(), false))
+	}
+	if s.MustConfirm() {
+		s.confirm = confirmText(s.Watch)
+		texts = append(texts, s.confirm)
+	}
+	return s.Prepare(ctx, texts...)
+}
+
 // Claim records that e is handled and raises the version of its key, if e is new and its key is not
 // held. It must be the first statement of the transaction, so that the transaction gets SQLite's
 // write lock. If another transaction has locked the event, Claim waits until that transaction ends.
-// A transaction must not claim an event twice. For idle see [Store.ClaimLimitsIdle].
-func (s *Store) Claim(ctx context.Context, tx *sql.Tx, e Event, idle int64) (Claim, error) {
+// A transaction must not claim an event twice. For idle see [Claims.LimitsIdle].
+func (s *Claims) Claim(ctx context.Context, tx *sql.Tx, e Event, idle int64) (Claim, error) {
 	for {
 		c, err := s.claimNew(ctx, tx, e, idle)
 		if err != nil || c != refused {
 			return c, err
 		}
-		r, err := s.Find(ctx, tx, e)
+		r, err := s.parked.Find(ctx, tx, e)
 		switch {
 		case err != nil:
 			return refused, err
@@ -102,10 +134,10 @@ func (s *Store) Claim(ctx context.Context, tx *sql.Tx, e Event, idle int64) (Cla
 		if e.Key == "" && r.State == StateNew {
 			continue
 		}
-		if held, err := s.LockHeld(ctx, tx, e.Lane); err != nil || held {
+		if held, err := s.lanes.LockHeld(ctx, tx, e.Lane); err != nil || held {
 			return Held, err
 		}
-		if held, err := s.holdForPast(ctx, tx, e.Lane); err != nil || held {
+		if held, err := s.lanes.holdForPast(ctx, tx, e.Lane); err != nil || held {
 			return Held, err
 		}
 		if r.State == StateStaleForgotten {
@@ -115,13 +147,13 @@ func (s *Store) Claim(ctx context.Context, tx *sql.Tx, e Event, idle int64) (Cla
 	}
 }
 
-// ClaimLimitsIdle reports whether [Store.Claim] can also tell the server for how many seconds the
+// LimitsIdle reports whether [Claims.Claim] can also tell the server for how many seconds the
 // transaction may be idle. Zero changes nothing.
-func (s *Store) ClaimLimitsIdle() bool {
+func (s *Claims) LimitsIdle() bool {
 	return s.Name() == dialect.Postgres || s.blocks && !s.LocksGaps()
 }
 
-func (s *Store) claimNew(ctx context.Context, tx *sql.Tx, e Event, idle int64) (Claim, error) {
+func (s *Claims) claimNew(ctx context.Context, tx *sql.Tx, e Event, idle int64) (Claim, error) {
 	switch {
 	case s.Name() == dialect.Postgres:
 		return s.claimOnPostgres(ctx, tx, e, idle)
@@ -140,12 +172,12 @@ func (s *Store) claimNew(ctx context.Context, tx *sql.Tx, e Event, idle int64) (
 // ErrParked is the error of a transaction that must be rolled back and repeated.
 var ErrParked = errors.New("another transaction has parked the event meanwhile")
 
-// MustConfirm reports whether [Store.Confirm] must follow a successful [Store.Claim].
-func (s *Store) MustConfirm() bool { return s.Name() == dialect.MySQL && !s.Raised && !s.blocks }
+// MustConfirm reports whether [Claims.Confirm] must follow a successful [Claims.Claim].
+func (s *Claims) MustConfirm() bool { return s.Name() == dialect.MySQL && !s.Raised && !s.blocks }
 
 // Confirm returns [ErrParked] if e was parked while its claim waited for the lock. It also does the
 // work of [Store.Watch], so before the commit of one event it needs no further round trip.
-func (s *Store) Confirm(ctx context.Context, tx *sql.Tx, e Event) error {
+func (s *Claims) Confirm(ctx context.Context, tx *sql.Tx, e Event) error {
 	var open, parked bool
 	switch err := s.RowIn(ctx, tx, s.confirm, e.claimArgs()...).Scan(&open, &parked); {
 	case err != nil:
@@ -164,13 +196,13 @@ func confirmText(w dbpool.TxWatch) string {
 	return `SELECT ` + cmp.Or(w.Condition(), `EXISTS (SELECT 1 FROM seambus_inbox WHERE `+isEvent+`)`) + `, EXISTS (` + parkedRow + `)`
 }
 
-// ClaimParked is [Store.Claim] for the replay of a parked event. It also removes the parked event.
-func (s *Store) ClaimParked(ctx context.Context, tx *sql.Tx, e Event, p consume.Parked) (Claim, error) {
-	fresh, err := s.insertID(ctx, tx, e, p.Sequence)
+// ClaimParked is [Claims.Claim] for the replay of a parked event. It also removes the parked event.
+func (s *Claims) ClaimParked(ctx context.Context, tx *sql.Tx, e Event, p consume.Parked) (Claim, error) {
+	fresh, err := s.ids.insertID(ctx, tx, e, p.Sequence)
 	if err != nil {
 		return refused, err
 	}
-	allowed, err := s.Take(ctx, tx, p.Sequence, p.Revision, e.Server)
+	allowed, err := s.parked.Take(ctx, tx, p.Sequence, p.Revision, e.Server)
 	if err == nil && !allowed {
 		err = s.CheckServer(ctx, tx, e.Server)
 	}
@@ -184,24 +216,13 @@ func (s *Store) ClaimParked(ctx context.Context, tx *sql.Tx, e Event, p consume.
 	case err != nil || !fresh:
 		return Duplicate, err
 	case !allowed:
-		return Duplicate, s.deleteID(ctx, tx, e)
+		return Duplicate, s.ids.deleteID(ctx, tx, e)
 	}
 	return s.advanceTo(ctx, tx, e)
 }
 
-// insertID locks and stores the id of e. It returns false if the id is stored already. place is the
-// event's sequence among the parked events, or zero if it was not parked.
-func (s *Store) insertID(ctx context.Context, tx *sql.Tx, e Event, place int64) (bool, error) {
-	return s.change(ctx, tx, insertIDText, e.Group, e.Source, e.ID, e.Topic, e.Key, place, e.Checksum)
-}
-
-func (s *Store) deleteID(ctx context.Context, tx *sql.Tx, e Event) error {
-	_, err := s.Exec(ctx, tx, `DELETE FROM seambus_inbox WHERE `+isEvent, e.Group, e.Source, e.ID, e.Topic)
-	return err
-}
-
 // advanceTo raises the version of the key of a claimed event.
-func (s *Store) advanceTo(ctx context.Context, tx *sql.Tx, e Event) (Claim, error) {
+func (s *Claims) advanceTo(ctx context.Context, tx *sql.Tx, e Event) (Claim, error) {
 	if !e.Version.Known || e.Key == "" {
 		return Claimed, nil
 	}
@@ -212,15 +233,10 @@ func (s *Store) advanceTo(ctx context.Context, tx *sql.Tx, e Event) (Claim, erro
 	return s.markIfLater(ctx, tx, e)
 }
 
-const (
-	isEvent   = `grp = $1 AND source = $2 AND event_id = $3 AND topic = $4`
-	markStale = `UPDATE seambus_inbox SET stale = 1 WHERE ` + isEvent
-)
-
 // markIfLater marks a claimed event as stale if a later version of its key was handled. An event
 // with an equal version is not stale, because one change of an aggregate may cause several events
 // with the same version.
-func (s *Store) markIfLater(ctx context.Context, tx *sql.Tx, e Event) (Claim, error) {
+func (s *Claims) markIfLater(ctx context.Context, tx *sql.Tx, e Event) (Claim, error) {
 	later, err := s.change(ctx, tx, markStale+` AND EXISTS (
   SELECT 1 FROM seambus_versions WHERE grp = $1 AND topic = $4 AND partition_key = $5 AND version > $6)`,
 		e.Group, e.Source, e.ID, e.Topic, e.Key, s.version(e.Version))
@@ -230,40 +246,31 @@ func (s *Store) markIfLater(ctx context.Context, tx *sql.Tx, e Event) (Claim, er
 	return Stale, nil
 }
 
-// MarkStale records that an event was claimed but not handled.
-func (s *Store) MarkStale(ctx context.Context, tx *sql.Tx, e Event) error {
-	_, err := s.Exec(ctx, tx, markStale, e.Group, e.Source, e.ID, e.Topic)
-	return err
-}
-
-// version returns v as an argument that the database sorts like an unsigned number. SQLite has only
-// signed integers. Larger numbers become text there, which SQLite sorts after all integers.
-func (s *Store) version(v Version) any {
-	switch {
-	case s.Name() == dialect.MySQL:
-		return v.Number // MySQL would compare text as floating-point numbers
-	case s.Name() == dialect.Postgres:
-		return strconv.FormatUint(v.Number, 10)
-	case v.Number <= math.MaxInt64:
-		return int64(v.Number)
+// claimApplied ends the claim of an event in [StateApplying]. It never lowers the key's version.
+// inserted says whether the claim has inserted the id.
+func (s *Claims) claimApplied(ctx context.Context, tx *sql.Tx, e Event, inserted bool) (c Claim, err error) {
+	if !inserted { // old tables may have the id of a copy that was dropped as stale
+		dropped, err := s.change(ctx, tx, `UPDATE seambus_inbox SET stale = 0 WHERE `+isEvent+` AND stale = 1`, e.Group, e.Source, e.ID, e.Topic)
+		if err != nil || !dropped {
+			return Duplicate, err
+		}
 	}
-	return fmt.Sprintf("%020d", v.Number)
-}
-
-// VersionOf returns the latest handled version of a key.
-func (s *Store) VersionOf(ctx context.Context, q dialect.Querier, l Lane) (v Version, err error) {
-	err = s.Row(ctx, q, `SELECT version FROM seambus_versions WHERE grp = $1 AND topic = $2 AND partition_key = $3`,
-		l.Group, l.Topic, l.Key).Scan(&v.Number)
-	if errors.Is(err, sql.ErrNoRows) {
-		return v, nil
+	if e.Version.Known && e.Key != "" { // the group may have forgotten the version
+		_, err = s.Exec(ctx, tx, advanceText(s.Name()), e.Group, e.Topic, e.Key, s.version(e.Version))
 	}
-	v.Known = err == nil
-	return v, err
+	return Claimed, err
 }
 
-// Handled reports whether an event was handled.
-func (s *Store) Handled(ctx context.Context, q dialect.Querier, e Event) (handled bool, err error) {
-	err = s.Row(ctx, q, `SELECT EXISTS (SELECT 1 FROM seambus_inbox WHERE `+isEvent+`)`,
-		e.Group, e.Source, e.ID, e.Topic).Scan(&handled)
-	return handled, err
+// claimForgotten claims a copy of an event in [StateStaleForgotten], and deletes the parked event.
+func (s *Claims) claimForgotten(ctx context.Context, tx *sql.Tx, e Event, sequence int64) (Claim, error) {
+	if inserted, err := s.ids.insertID(ctx, tx, e, 0); err != nil || !inserted {
+		return Duplicate, err
+	}
+	switch deleted, err := s.parked.DeleteStale(ctx, tx, sequence); {
+	case err != nil:
+		return refused, err
+	case !deleted:
+		return refused, ErrParked
+	}
+	return s.advanceTo(ctx, tx, e)
 }

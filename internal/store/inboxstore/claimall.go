@@ -17,7 +17,7 @@ import (
 // ClaimAll claims several events of one group and topic with a few statements. It returns false if
 // an event cannot be claimed, or not in this way. The caller must then roll back, and claim each
 // event separately. ClaimAll is not for SQLite.
-func (s *Store) ClaimAll(ctx context.Context, tx *sql.Tx, all []Event) (bool, error) {
+func (s *Claims) ClaimAll(ctx context.Context, tx *sql.Tx, all []Event) (bool, error) {
 	if len(all) == 0 || s.LocksGaps() {
 		return false, nil
 	}
@@ -56,7 +56,7 @@ const claimAllText = `WITH wanted AS MATERIALIZED (
 ) SELECT (SELECT CASE WHEN seambus_may_be_parked($1, $2, array_agg(source), array_agg(event_id)) THEN 0 ELSE COUNT(*) END FROM claimed)
   + (SELECT COUNT(*) FROM advanced)`
 
-func (s *Store) claimJSON(ctx context.Context, tx *sql.Tx, lane Lane, all []Event) (bool, error) {
+func (s *Claims) claimJSON(ctx context.Context, tx *sql.Tx, lane Lane, all []Event) (bool, error) {
 	type row struct {
 		Source  string `json:"source"`
 		ID      string `json:"id"`
@@ -82,7 +82,7 @@ func (s *Store) claimJSON(ctx context.Context, tx *sql.Tx, lane Lane, all []Even
 }
 
 // claimRows claims events on MySQL, where an upsert does not report which versions it has raised.
-func (s *Store) claimRows(ctx context.Context, tx *sql.Tx, lane Lane, all []Event) (bool, error) {
+func (s *Claims) claimRows(ctx context.Context, tx *sql.Tx, lane Lane, all []Event) (bool, error) {
 	args := []any{lane.Group, lane.Topic}
 	param := func(value any) string {
 		args = append(args, value)

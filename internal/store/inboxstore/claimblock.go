@@ -44,12 +44,12 @@ var (
 )
 
 // prepareBlocks reports whether the server accepts the blocks. With sql_mode=ORACLE MariaDB does not.
-func (s *Store) prepareBlocks(ctx context.Context) bool {
+func (s *Claims) prepareBlocks(ctx context.Context) bool {
 	return s.Name() == dialect.MySQL && s.Prepare(ctx, blockWithoutKey, blockWithKey, blockWithVersion) == nil
 }
 
 // claimInBlock is claimNew for MariaDB.
-func (s *Store) claimInBlock(ctx context.Context, tx *sql.Tx, e Event, idle int64) (Claim, error) {
+func (s *Claims) claimInBlock(ctx context.Context, tx *sql.Tx, e Event, idle int64) (Claim, error) {
 	text, args := blockWithKey, append(e.claimArgs(), idle)
 	switch {
 	case e.Key == "":
@@ -64,7 +64,7 @@ func (s *Store) claimInBlock(ctx context.Context, tx *sql.Tx, e Event, idle int6
 	case err != nil:
 		return refused, err
 	case result == "parked":
-		return refused, s.deleteID(ctx, tx, e)
+		return refused, s.ids.deleteID(ctx, tx, e)
 	case result == "not raised":
 		return s.markIfLater(ctx, tx, e)
 	}

@@ -75,7 +75,7 @@ const afterSteps = `SELECT ` + isMine + `, CASE WHEN NOT ` + isMine + ` THEN fal
 FROM seambus_inbox WHERE grp = $1 AND topic = $2 AND event_id = $3 AND source = $4`
 
 // claimOnPostgres is claimNew for PostgreSQL.
-func (s *Store) claimOnPostgres(ctx context.Context, tx *sql.Tx, e Event, idle int64) (Claim, error) {
+func (s *Claims) claimOnPostgres(ctx context.Context, tx *sql.Tx, e Event, idle int64) (Claim, error) {
 	if done, err := s.runSteps(ctx, tx, e, idle); err != nil || done {
 		return Claimed, err
 	}
@@ -87,13 +87,13 @@ func (s *Store) claimOnPostgres(ctx context.Context, tx *sql.Tx, e Event, idle i
 	case err != nil || !mine:
 		return Duplicate, err
 	case parked:
-		return refused, s.deleteID(ctx, tx, e)
+		return refused, s.ids.deleteID(ctx, tx, e)
 	}
 	return s.advanceTo(ctx, tx, e) // the version is old, or another event with this id is parked
 }
 
 // runSteps reports whether both steps have succeeded. It needs one round trip.
-func (s *Store) runSteps(ctx context.Context, tx *sql.Tx, e Event, idle int64) (bool, error) {
+func (s *Claims) runSteps(ctx context.Context, tx *sql.Tx, e Event, idle int64) (bool, error) {
 	args := append(make([]any, 0, 9), e.Group, e.Source, e.ID, e.Topic, e.Key, e.Server, idle, e.Checksum)
 	texts, lockArgs, lookArgs := withKey, args, args[:4:4]
 	switch {

@@ -11,7 +11,7 @@ import (
 // times. So both use the database's clock. On SQLite this is the clock of the machine.
 
 // Now returns the database's time.
-func (s *Store) Now(ctx context.Context, q dialect.Querier) (time.Time, error) {
+func (s *database) Now(ctx context.Context, q dialect.Querier) (time.Time, error) {
 	if !s.Shared() {
 		return time.Now(), nil
 	}
@@ -21,7 +21,7 @@ func (s *Store) Now(ctx context.Context, q dialect.Querier) (time.Time, error) {
 }
 
 // Ago returns the database's time minus d.
-func (s *Store) Ago(ctx context.Context, d time.Duration) (time.Time, error) {
+func (s *database) Ago(ctx context.Context, d time.Duration) (time.Time, error) {
 	now, err := s.Now(ctx, s.db)
 	return now.Add(-d), err
 }
@@ -31,7 +31,7 @@ func age(then, now int64) time.Duration { return time.UnixMicro(now).Sub(time.Un
 
 // onDatabaseClock converts a time of this process. It changes nothing if the clocks differ by less
 // than the query takes.
-func (s *Store) onDatabaseClock(ctx context.Context, q dialect.Querier, t time.Time) (time.Time, error) {
+func (s *database) onDatabaseClock(ctx context.Context, q dialect.Querier, t time.Time) (time.Time, error) {
 	if t.IsZero() || !s.Shared() {
 		return t, nil
 	}

@@ -9,12 +9,23 @@ import (
 	"github.com/seambus/seambus/internal/events/metadata"
 )
 
+// Eraser erases the content of an event from all records of a group.
+type Eraser struct {
+	*database
+
+	ids     *IDs
+	routers *Routers
+	parked  *ParkedEvents
+	lanes   *Lanes
+	audit   *AuditLog
+}
+
 // EraseEvent removes all that the group has of an event's content, and writes an entry to the audit.
 // p names the event and has no content. If the event may still reach the handler, or the handler's
 // messages may be unpublished, EraseEvent does nothing unless unhandled is true.
-func (s *Store) EraseEvent(ctx context.Context, tx *sql.Tx, p *Parked, unhandled bool, by, why string) (done bool, err error) {
-	err = s.Change(ctx, tx, p, EraseUnhandled, func(r Record) error {
-		returned, err := s.HasReturned(ctx, tx, p.Event())
+func (s *Eraser) EraseEvent(ctx context.Context, tx *sql.Tx, p *Parked, unhandled bool, by, why string) (done bool, err error) {
+	err = s.parked.Change(ctx, tx, p, EraseUnhandled, func(r Record) error {
+		returned, err := s.routers.HasReturned(ctx, tx, p.Event())
 		if err != nil {
 			return err
 		}
@@ -34,14 +45,14 @@ func (s *Store) EraseEvent(ctx context.Context, tx *sql.Tx, p *Parked, unhandled
 		if err != nil || noted && !open {
 			return err
 		}
-		return s.Note(ctx, tx, by, why, "erase", p.Event(), "")
+		return s.audit.Note(ctx, tx, by, why, "erase", p.Event(), "")
 	})
 	return done, err
 }
 
 // eraseTexts removes what handlers and operators have written about the event, because it may quote
 // the payload.
-func (s *Store) eraseTexts(ctx context.Context, tx *sql.Tx, p *Parked, r Record) error {
+func (s *Eraser) eraseTexts(ctx context.Context, tx *sql.Tx, p *Parked, r Record) error {
 	causes, err := s.causesOfEvent(ctx, tx, p, r)
 	for _, cause := range causes {
 		if err == nil {
@@ -53,10 +64,10 @@ func (s *Store) eraseTexts(ctx context.Context, tx *sql.Tx, p *Parked, r Record)
 			p.Group, p.Source, p.ID, p.Topic, metadata.Erased)
 	}
 	if err == nil {
-		err = s.eraseChecksum(ctx, tx, p)
+		err = s.ids.eraseChecksum(ctx, tx, p)
 	}
 	if err == nil {
-		err = s.DropReturned(ctx, tx, p.Event())
+		err = s.routers.DropReturned(ctx, tx, p.Event())
 	}
 	if err == nil { // the attempts of a message that cannot be read have no source
 		_, err = s.Exec(ctx, tx, `DELETE FROM seambus_attempts WHERE grp = $1 AND event_id = $2 AND source IN ($3, $4, $5)`,
@@ -65,15 +76,9 @@ func (s *Store) eraseTexts(ctx context.Context, tx *sql.Tx, p *Parked, r Record)
 	return err
 }
 
-// eraseChecksum removes the checksum of an event, because it could confirm a guess of the payload.
-func (s *Store) eraseChecksum(ctx context.Context, tx *sql.Tx, p *Parked) error {
-	_, err := s.Exec(ctx, tx, `UPDATE seambus_inbox SET checksum = 0 WHERE `+isEvent, p.Group, p.Source, p.ID, p.Topic)
-	return err
-}
-
 // causesOfEvent returns the causes that the event has or had. After a redrive only the audit has
 // class and reason, in the form "given up in attempt 3: class: reason".
-func (s *Store) causesOfEvent(ctx context.Context, tx *sql.Tx, p *Parked, r Record) (causes []string, err error) {
+func (s *Eraser) causesOfEvent(ctx context.Context, tx *sql.Tx, p *Parked, r Record) (causes []string, err error) {
 	details, err := dbpool.Collect(ctx, s.Runner, tx, dbpool.Column[string], `SELECT detail FROM seambus_audit WHERE `+isEvent,
 		p.Group, p.Source, p.ID, p.Topic)
 	if err != nil {
@@ -95,10 +100,10 @@ func (s *Store) causesOfEvent(ctx context.Context, tx *sql.Tx, p *Parked, r Reco
 
 // eraseParked leaves only the id of a handled event. Any other event becomes a discarded letter
 // without content. No release replays that, and it keeps a backfill from parking the event again.
-func (s *Store) eraseParked(ctx context.Context, tx *sql.Tx, p Parked, r Record) (err error) {
+func (s *Eraser) eraseParked(ctx context.Context, tx *sql.Tx, p Parked, r Record) (err error) {
 	if r.Sequence != 0 {
 		p.Sequence, p.Lane = r.Sequence, r.Lane
-		if err := s.wakeFor(ctx, tx, &p); err != nil { // later events must not wait for this event's delay
+		if err := s.lanes.wakeFor(ctx, tx, &p); err != nil { // later events must not wait for this event's delay
 			return err
 		}
 		if _, err := s.Exec(ctx, tx, `DELETE FROM seambus_parked WHERE seq = $1`, r.Sequence); err != nil {
@@ -109,12 +114,12 @@ func (s *Store) eraseParked(ctx context.Context, tx *sql.Tx, p Parked, r Record)
 		return nil
 	}
 	p.Sequence = 0
-	if err := s.Put(ctx, tx, &p); err != nil {
+	if err := s.parked.Put(ctx, tx, &p); err != nil {
 		return err
 	}
-	if r, err = s.find(ctx, tx, p.Event(), ""); err != nil {
+	if r, err = s.parked.find(ctx, tx, p.Event(), ""); err != nil {
 		return err
 	}
 	p.Sequence = r.Sequence
-	return s.Decide(ctx, tx, &p, EraseUnhandled)
+	return s.parked.Decide(ctx, tx, &p, EraseUnhandled)
 }

@@ -3,7 +3,6 @@ package inboxstore
 import (
 	"context"
 	"database/sql"
-	"errors"
 	"slices"
 	"strings"
 	"time"
@@ -12,6 +11,9 @@ import (
 	"github.com/seambus/seambus/internal/db/dbpool"
 	"github.com/seambus/seambus/internal/db/dialect"
 )
+
+// History tells what the groups have done, for a trace and for the status. It only reads.
+type History struct{ *database }
 
 // Handled is the record of an event that a group has handled, or has dropped without calling the
 // handler.
@@ -28,7 +30,7 @@ const handledColumns = `SELECT seq, grp, source, event_id, topic, partition_key,
 
 // HandledByID returns the records of all groups for some event ids. The index begins with group and
 // source. There are few of these, so HandledByID names them all.
-func (s *Store) HandledByID(ctx context.Context, ids []string) (all []Handled, err error) {
+func (s *History) HandledByID(ctx context.Context, ids []string) (all []Handled, err error) {
 	var groups, sources []string
 	err = s.eachPair(ctx, "seambus_inbox", "source", func(group, source string) error {
 		groups, sources = append(groups, group), append(sources, source)
@@ -51,7 +53,7 @@ func (s *Store) HandledByID(ctx context.Context, ids []string) (all []Handled, e
 // LatestHandled returns handled events, newest first, whose sequence is higher than after and not
 // higher than upTo. A non-empty key or topic selects the events of that key or topic. There is no
 // index on these, so LatestHandled reads all rows between the two numbers.
-func (s *Store) LatestHandled(ctx context.Context, key, topic string, after, upTo int64, limit int) ([]Handled, error) {
+func (s *History) LatestHandled(ctx context.Context, key, topic string, after, upTo int64, limit int) ([]Handled, error) {
 	q := new(dialect.Query)
 	q.Add(handledColumns+` WHERE seq > ? AND seq <= ? AND source <> ?`, after, upTo, endedSource)
 	if key != "" {
@@ -64,37 +66,13 @@ func (s *Store) LatestHandled(ctx context.Context, key, topic string, after, upT
 	return s.handled(ctx, q.String(), q.Args...)
 }
 
-func (s *Store) handled(ctx context.Context, text string, args ...any) ([]Handled, error) {
+func (s *History) handled(ctx context.Context, text string, args ...any) ([]Handled, error) {
 	return dbpool.Collect(ctx, s.slow, s.db, func(rows *sql.Rows) (h Handled, err error) {
 		var at int64
 		err = rows.Scan(&h.Sequence, &h.Group, &h.Source, &h.ID, &h.Topic, &h.Key, &at, &h.Stale, &h.Place)
 		h.At = dialect.Time(at)
 		return h, err
 	}, text, args...)
-}
-
-// eachPair calls fn for each group in a table and each value of a column in the group. An index must
-// begin with both. It needs one index lookup for each.
-func (s *Store) eachPair(ctx context.Context, table, column string, fn func(group, value string) error) error {
-	// Each database has its own form, because with the other forms it may read all rows of a group.
-	next := `SELECT grp, @ FROM # WHERE {postgres (grp, @) > ($1, $2)}{mysql grp = $1 AND @ > $2 OR grp > $1} ORDER BY grp, @ LIMIT 1`
-	if s.Name() == dialect.SQLite {
-		next = `SELECT grp, @ FROM (SELECT grp, @ FROM (SELECT grp, @ FROM # WHERE grp = $1 AND @ > $2 ORDER BY grp, @ LIMIT 1) same
-UNION ALL SELECT grp, @ FROM (SELECT grp, @ FROM # WHERE grp > $1 ORDER BY grp, @ LIMIT 1) later) n ORDER BY grp, @ LIMIT 1`
-	}
-	text := strings.NewReplacer("@", column, "#", table).Replace(next)
-	for group, value := "", ""; ; {
-		err := s.slow.Row(ctx, s.db, text, group, value).Scan(&group, &value)
-		if errors.Is(err, sql.ErrNoRows) {
-			return nil
-		}
-		if err != nil {
-			return err
-		}
-		if err := fn(group, value); err != nil {
-			return err
-		}
-	}
 }
 
 // Attempts is the attempt count of an event that is not finished.
@@ -107,7 +85,7 @@ type Attempts struct {
 
 // AttemptsOf returns the attempt counts of the groups that have not finished the events with these
 // ids. It scans the table, which has few rows.
-func (s *Store) AttemptsOf(ctx context.Context, ids []string) ([]Attempts, error) {
+func (s *History) AttemptsOf(ctx context.Context, ids []string) ([]Attempts, error) {
 	q := new(dialect.Query)
 	q.Add(`SELECT grp, source, event_id, attempts, {micros began_at}, history FROM seambus_attempts WHERE attempts > 0 AND `)
 	q.In(`event_id`, ids)
@@ -122,28 +100,4 @@ func (s *Store) AttemptsOf(ctx context.Context, ids []string) ([]Attempts, error
 		a.History, err = decodeHistory(history)
 		return a, err
 	}, q.String(), q.Args...)
-}
-
-// LatestAudits returns the audit entries whose sequence is lower than before, newest first. A
-// non-empty id or key selects the entries of that event or key.
-func (s *Store) LatestAudits(ctx context.Context, id, key string, before int64, limit int) ([]Audit, error) {
-	q := new(dialect.Query)
-	q.Add(` WHERE seq < ?`, before)
-	if id != "" { // written only if necessary, so that the database can use the index
-		q.Add(` AND event_id = ?`, id)
-	}
-	if key != "" {
-		q.Add(` AND partition_key = ?`, key)
-	}
-	q.Add(` ORDER BY seq DESC LIMIT ?`, limit)
-	return s.audits(ctx, q.String(), q.Args...)
-}
-
-// AuditsOf returns the audit entries of the events with these ids, newest first.
-func (s *Store) AuditsOf(ctx context.Context, ids []string) ([]Audit, error) {
-	q := new(dialect.Query)
-	q.Add(` WHERE `)
-	q.In(`event_id`, ids)
-	q.Add(` ORDER BY seq DESC`)
-	return s.audits(ctx, q.String(), q.Args...)
 }

@@ -17,6 +17,9 @@ import (
 	"github.com/seambus/seambus/internal/db/dialect"
 )
 
+// Lanes holds and releases lanes, and leases them to the process that replays their events.
+type Lanes struct{ *database }
+
 // A lane has a row in seambus_held while its new events are parked. The row's state is 'held' until
 // an operator redrives or discards the dead letter, and 'replay' while the parked events are being
 // handled. The state is derived from the lane's first event, while the row is locked.
@@ -38,15 +41,15 @@ const (
 )
 
 // lockLane locks the row of a lane. It inserts a missing row, so settle must follow.
-func (s *Store) lockLane(ctx context.Context, tx *sql.Tx, l Lane) error {
+func (s *Lanes) lockLane(ctx context.Context, tx *sql.Tx, l Lane) error {
 	_, err := s.Exec(ctx, tx, `INSERT INTO seambus_held (grp, topic, partition_key, state, since) VALUES ($1, $2, $3, 'held', {now})
 ON CONFLICT (grp, topic, partition_key) DO UPDATE SET touched = seambus_held.touched + 1`, l.Group, l.Topic, l.Key)
 	return err
 }
 
 // settle derives the state of a locked lane from its first event. It leaves a lane with a lease to
-// [Store.EndReplay].
-func (s *Store) settle(ctx context.Context, tx *sql.Tx, l Lane) error {
+// [Lanes.EndReplay].
+func (s *Lanes) settle(ctx context.Context, tx *sql.Tx, l Lane) error {
 	var first State
 	text := holdLane
 	switch err := s.Row(ctx, tx, `SELECT state`+blocksLane+firstInLane, l.Group, l.Topic, l.Key).Scan(&first); {
@@ -63,13 +66,13 @@ func (s *Store) settle(ctx context.Context, tx *sql.Tx, l Lane) error {
 
 // LockHeld reports whether a lane is held. It locks the lane's row, so the answer stays true until
 // the transaction ends.
-func (s *Store) LockHeld(ctx context.Context, tx *sql.Tx, l Lane) (held bool, err error) {
+func (s *Lanes) LockHeld(ctx context.Context, tx *sql.Tx, l Lane) (held bool, err error) {
 	return s.change(ctx, tx, `UPDATE seambus_held SET touched = touched + 1 WHERE `+ofLane, l.Group, l.Topic, l.Key)
 }
 
 // Replay makes the replay of a lane due now. If a replay is already planned or running, its time
 // does not change. If a dead letter holds the lane, the lane stays held.
-func (s *Store) Replay(ctx context.Context, tx *sql.Tx, l Lane) error {
+func (s *Lanes) Replay(ctx context.Context, tx *sql.Tx, l Lane) error {
 	// The row comes from a SELECT. With VALUES, MySQL would lock the head, and so wait for its handler.
 	_, err := s.Exec(ctx, tx, `INSERT INTO seambus_held (grp, topic, partition_key, state, since, not_before)
 SELECT $1, $2, $3, 'replay', {now}, `+atOnce+` {dual} WHERE 1 = 1
@@ -91,13 +94,13 @@ const (
 ORDER BY not_before LIMIT $3{postgres ) LIMIT $3}`
 )
 
-// DueLanes returns the keys of lanes whose replay is due. An empty key stands for a running backfill.
-func (s *Store) DueLanes(ctx context.Context, group, topic string, limit int) ([]string, error) {
+// Due returns the keys of lanes whose replay is due. An empty key stands for a running backfill.
+func (s *Lanes) Due(ctx context.Context, group, topic string, limit int) ([]string, error) {
 	return dbpool.Collect(ctx, s.Runner, s.db, dbpool.Column[string], dueText, group, topic, limit)
 }
 
 // NextDue returns the time until the next replay is due. It returns false if no replay is planned.
-func (s *Store) NextDue(ctx context.Context, group, topic string) (in time.Duration, ok bool, err error) {
+func (s *Lanes) NextDue(ctx context.Context, group, topic string) (in time.Duration, ok bool, err error) {
 	var micros sql.NullInt64
 	err = s.Row(ctx, s.db, `SELECT {until not_before}`+inReplay+` ORDER BY not_before LIMIT 1`, group, topic).Scan(&micros)
 	if errors.Is(err, sql.ErrNoRows) {
@@ -108,7 +111,7 @@ func (s *Store) NextDue(ctx context.Context, group, topic string) (in time.Durat
 
 // Replaying returns the subscriptions that have a lane in replay, due or not. It reads at most limit
 // lanes, and says whether these were all.
-func (s *Store) Replaying(ctx context.Context, limit int) (found map[Subscription]bool, all bool, err error) {
+func (s *Lanes) Replaying(ctx context.Context, limit int) (found map[Subscription]bool, all bool, err error) {
 	found = make(map[Subscription]bool)
 	lanes := 0
 	err = s.Rows(ctx, s.db, func(r *sql.Rows) error {
@@ -132,7 +135,7 @@ const ofLease = ofLane + ` AND state = 'replay' AND up_to = $4`
 
 // Lease reserves a due replay for this process for the time d. It returns false if another process
 // was faster. The row of a backfill gets no token, because its up_to has another meaning.
-func (s *Store) Lease(ctx context.Context, l Lane, d time.Duration) (Lease, bool, error) {
+func (s *Lanes) Lease(ctx context.Context, l Lane, d time.Duration) (Lease, bool, error) {
 	lease := Lease{l, rand.Int64() | 1}
 	mine, err := s.change(ctx, s.db, `UPDATE seambus_held SET not_before = {later $5}, up_to = CASE partition_key WHEN '' THEN up_to ELSE $4 END
 WHERE `+ofLane+` AND state = 'replay' AND `+isDue, l.Group, l.Topic, l.Key, lease.token, d.Microseconds())
@@ -140,14 +143,14 @@ WHERE `+ofLane+` AND state = 'replay' AND `+isDue, l.Group, l.Topic, l.Key, leas
 }
 
 // Renew makes a lease end after d. It does nothing if the lease is lost.
-func (s *Store) Renew(ctx context.Context, l Lease, d time.Duration) error {
+func (s *Lanes) Renew(ctx context.Context, l Lease, d time.Duration) error {
 	_, err := s.Exec(ctx, s.db, `UPDATE seambus_held SET not_before = {later $5} WHERE `+ofLease, l.Group, l.Topic, l.Key, l.token, d.Microseconds())
 	return err
 }
 
 // Postpone gives a lease back, and makes the replay due after d. It does nothing if another process
 // has a lease. For a lane without a lease, l has no token.
-func (s *Store) Postpone(ctx context.Context, q dialect.Querier, l Lease, d time.Duration) error {
+func (s *Lanes) Postpone(ctx context.Context, q dialect.Querier, l Lease, d time.Duration) error {
 	_, err := s.Exec(ctx, q, `UPDATE seambus_held SET not_before = {later $5}, up_to = 0 WHERE `+ofLease, l.Group, l.Topic, l.Key, l.token, d.Microseconds())
 	return err
 }
@@ -167,7 +170,7 @@ const (
 
 // Head returns the first event in a lane that the rest of the lane waits for. It returns false if
 // the lane has no such event, or if the lease is lost. While a backfill runs, it returns no live events.
-func (s *Store) Head(ctx context.Context, q dialect.Querier, l Lease) (p Parked, ok bool, err error) {
+func (s *Lanes) Head(ctx context.Context, q dialect.Querier, l Lease) (p Parked, ok bool, err error) {
 	p, err = scanWithServer(s.Row(ctx, q, inLeasedLane+firstInLane, l.Group, l.Topic, l.Key, l.token))
 	if errors.Is(err, sql.ErrNoRows) {
 		return p, false, nil
@@ -207,9 +210,9 @@ func SplitByVersion(places []Place) (free, later []Place) {
 	return free, later
 }
 
-// Places returns the places of all events that [Store.Head] would return one after the other. They end
+// Places returns the places of all events that [Lanes.Head] would return one after the other. They end
 // before a dead letter that holds the lane.
-func (s *Store) Places(ctx context.Context, q dialect.Querier, l Lease) ([]Place, error) {
+func (s *Lanes) Places(ctx context.Context, q dialect.Querier, l Lease) ([]Place, error) {
 	all, err := dbpool.Collect(ctx, s.Runner, q, func(rows *sql.Rows) (p Place, err error) {
 		var text sql.NullString
 		var headers string
@@ -234,7 +237,7 @@ func (s *Store) Places(ctx context.Context, q dialect.Querier, l Lease) ([]Place
 }
 
 // At returns the event at a place. It returns false if the event has left it, or if the lease is lost.
-func (s *Store) At(ctx context.Context, l Lease, at Place) (p Parked, ok bool, err error) {
+func (s *Lanes) At(ctx context.Context, l Lease, at Place) (p Parked, ok bool, err error) {
 	p, err = scanWithServer(s.Row(ctx, s.db, inLeasedLane+` AND seq = $5 AND revision = $6`, l.Group, l.Topic, l.Key, l.token, at.Sequence, at.Revision))
 	if errors.Is(err, sql.ErrNoRows) {
 		return p, false, nil
@@ -249,17 +252,9 @@ func scanWithServer(row interface{ Scan(dest ...any) error }) (Parked, error) {
 	return p, err
 }
 
-// Take deletes a parked event that is being handled. It returns false if another process has
-// handled it or an operator has changed its state. It also does on another server than the given one,
-// where the sequence may belong to another event.
-func (s *Store) Take(ctx context.Context, q dialect.Querier, sequence int64, revision int, server int64) (bool, error) {
-	return s.change(ctx, q, `DELETE FROM seambus_parked WHERE seq = $1 AND revision = $2 AND $3`+answers+` AND `+Replay.allowed(),
-		sequence, revision, server)
-}
-
 // EndReplay gives a lease back, and releases or holds the lane. If an event was parked or redriven
 // meanwhile, the replay is due again at once. EndReplay does nothing if the lease is lost.
-func (s *Store) EndReplay(ctx context.Context, tx *sql.Tx, l Lease) error {
+func (s *Lanes) EndReplay(ctx context.Context, tx *sql.Tx, l Lease) error {
 	mine, err := s.change(ctx, tx, `UPDATE seambus_held SET up_to = 0, not_before = {now} WHERE `+ofLease, l.Group, l.Topic, l.Key, l.token)
 	if err != nil || !mine {
 		return err
@@ -279,7 +274,7 @@ func (s *Store) EndReplay(ctx context.Context, tx *sql.Tx, l Lease) error {
 
 // ReplayStuck makes the lanes due that are held without a dead letter or a backfill. Old tables
 // can have such lanes. A lane that gets a letter meanwhile is held again by its replay.
-func (s *Store) ReplayStuck(ctx context.Context, group, topic string) error {
+func (s *Lanes) ReplayStuck(ctx context.Context, group, topic string) error {
 	keys, err := dbpool.Collect(ctx, s.Runner, s.db, dbpool.Column[string], `SELECT h.partition_key FROM seambus_held h
 WHERE h.grp = $1 AND h.topic = $2 AND h.state = 'held'
   AND NOT EXISTS (SELECT 1 FROM seambus_held b WHERE b.grp = $1 AND b.topic = $2 AND b.partition_key = '')
@@ -295,7 +290,7 @@ WHERE h.grp = $1 AND h.topic = $2 AND h.state = 'held'
 
 // HeldKeys counts the keys of a group that are held or being replayed, up to limit. Events without a
 // key are not counted.
-func (s *Store) HeldKeys(ctx context.Context, group string, limit int) (n int, err error) {
+func (s *Lanes) HeldKeys(ctx context.Context, group string, limit int) (n int, err error) {
 	err = s.Row(ctx, s.db, `SELECT count(*) FROM (SELECT 1 AS one FROM seambus_held
 WHERE grp = $1 AND partition_key <> '' AND substr(partition_key, 1, 1) <> $3`+unlessShortRetry+` LIMIT $4) n`,
 		group, shortRetry.Microseconds(), lanePrefix, limit).Scan(&n)
@@ -303,7 +298,7 @@ WHERE grp = $1 AND partition_key <> '' AND substr(partition_key, 1, 1) <> $3`+un
 }
 
 // HeldKeysOf counts the held keys of each group, without a limit.
-func (s *Store) HeldKeysOf(ctx context.Context) (groups map[string]int, err error) {
+func (s *Lanes) HeldKeysOf(ctx context.Context) (groups map[string]int, err error) {
 	groups = make(map[string]int)
 	err = s.Rows(ctx, s.db, func(rows *sql.Rows) error {
 		var group string
@@ -314,3 +309,75 @@ func (s *Store) HeldKeysOf(ctx context.Context) (groups map[string]int, err erro
 		lanePrefix, shortRetry.Microseconds())
 	return groups, err
 }
+
+// holdForPast holds the lane of a live event if a backfill runs. The backfill cannot end before the
+// transaction does.
+func (s *Lanes) holdForPast(ctx context.Context, tx *sql.Tx, l Lane) (held bool, err error) {
+	err = s.Row(ctx, tx, `SELECT 1 FROM seambus_held WHERE `+ofLane+` {postgres FOR KEY SHARE}{mysql LOCK IN SHARE MODE}`, l.Group, l.Topic, everyKey).Scan(&held)
+	if errors.Is(err, sql.ErrNoRows) {
+		return false, nil
+	}
+	if err == nil {
+		err = s.lockLane(ctx, tx, l)
+	}
+	return held, err
+}
+
+// First is the event that the rest of its lane waits for. It is zero for an empty lane.
+type First struct {
+	Sequence int64
+	Revision int
+	State    State
+	Hurried  int64
+	Alone    bool // the rest of the lane does not wait for it; see [consume.Waiting.Alone]
+}
+
+// FirstOf returns the first event of a lane.
+func (s *Lanes) FirstOf(ctx context.Context, tx *sql.Tx, l Lane) (f First, err error) {
+	var text sql.NullString
+	err = s.Row(ctx, tx, `SELECT seq, revision, state, waiting`+blocksLane+firstInLane, l.Group, l.Topic, l.Key).
+		Scan(&f.Sequence, &f.Revision, &f.State, &text)
+	if errors.Is(err, sql.ErrNoRows) {
+		return f, nil
+	}
+	if err != nil {
+		return f, err
+	}
+	w, err := decodeWaiting(text, f.Revision)
+	f.Hurried, f.Alone = w.Hurry(), w.Alone()
+	return f, err
+}
+
+// Wake makes the replay of a locked lane due now. It leaves a lane with a lease to [Delays.Wait] or [Delays.WaitForNext].
+func (s *Lanes) Wake(ctx context.Context, tx *sql.Tx, l Lane) error {
+	_, err := s.Exec(ctx, tx, `UPDATE seambus_held SET not_before = `+atOnce+` WHERE `+ofLease, l.Group, l.Topic, l.Key, 0)
+	return err
+}
+
+// wakeFor wakes the lane if p need not wait for another event. The lane may have waited for a later one.
+func (s *Lanes) wakeFor(ctx context.Context, tx *sql.Tx, p *Parked) error {
+	if first, err := s.FirstOf(ctx, tx, p.In()); err != nil || first.Sequence != p.Sequence && !first.Alone {
+		return err
+	}
+	return s.Wake(ctx, tx, p.In())
+}
+
+// lockLease locks the row of a lane. It returns false if the lease is lost.
+func (s *Lanes) lockLease(ctx context.Context, tx *sql.Tx, l Lease) (bool, error) {
+	return s.change(ctx, tx, `UPDATE seambus_held SET touched = touched + 1 WHERE `+ofLease, l.Group, l.Topic, l.Key, l.token)
+}
+
+// CountPending counts the lanes of a subscription whose replay is planned or runs.
+func (s *Lanes) CountPending(ctx context.Context, group, topic string) (n int, err error) {
+	err = s.Row(ctx, s.db, `SELECT count(*)`+inReplay+` AND partition_key <> ''`, group, topic).Scan(&n)
+	return n, err
+}
+
+// A key does not count as held while it only waits for ordinary retries: it was parked less than
+// shortRetry ago, and is due within shortRetry. In a busy group there is always such a key.
+const (
+	shortRetry       = 5 * time.Minute
+	unlessShortRetry = ` AND NOT (state = 'replay' AND since > {ago $2} AND (not_before IS NULL OR not_before < {later $2})
+  AND EXISTS (SELECT 1 FROM seambus_parked p {index seambus_parked_key} WHERE p.partition_key = seambus_held.partition_key
+    AND p.grp = seambus_held.grp AND p.topic = seambus_held.topic AND p.waiting IS NOT NULL))`
+)

@@ -14,7 +14,7 @@ import (
 // other rows, if the table has only a few, so Locked may return true although the events are free.
 //
 // Locked is only for MySQL. PostgreSQL does not show rows that are not committed.
-func (s *Store) Locked(ctx context.Context, tx *sql.Tx, all []Event) (bool, error) {
+func (s *Claims) Locked(ctx context.Context, tx *sql.Tx, all []Event) (bool, error) {
 	bySource, topics := make(map[string][]string), make([]string, 0, len(all))
 	for _, e := range all {
 		bySource[e.Source], topics = append(bySource[e.Source], e.ID), append(topics, e.Topic)

@@ -16,7 +16,7 @@ type Pause struct {
 }
 
 // Pauses returns the paused subscriptions.
-func (s *Store) Pauses(ctx context.Context) ([]Pause, error) {
+func (s *Subscriptions) Pauses(ctx context.Context) ([]Pause, error) {
 	return dbpool.Collect(ctx, s.Runner, s.db, func(rows *sql.Rows) (p Pause, err error) {
 		var at int64
 		err = rows.Scan(&p.Group, &p.Topic, &p.By, &p.Why, &at)
@@ -26,12 +26,12 @@ func (s *Store) Pauses(ctx context.Context) ([]Pause, error) {
 }
 
 // Pause pauses a subscription. It reports false if the subscription is paused already.
-func (s *Store) Pause(ctx context.Context, tx *sql.Tx, p *Pause) (bool, error) {
+func (s *Subscriptions) Pause(ctx context.Context, tx *sql.Tx, p *Pause) (bool, error) {
 	return s.change(ctx, tx, `INSERT INTO seambus_pauses (grp, topic, who, why, at) VALUES ($1, $2, $3, $4, {now})
 ON CONFLICT (grp, topic) DO NOTHING`, p.Group, p.Topic, p.By, p.Why)
 }
 
 // Resume ends a pause. It reports false if the subscription is not paused.
-func (s *Store) Resume(ctx context.Context, tx *sql.Tx, p *Pause) (bool, error) {
+func (s *Subscriptions) Resume(ctx context.Context, tx *sql.Tx, p *Pause) (bool, error) {
 	return s.change(ctx, tx, `DELETE FROM seambus_pauses WHERE grp = $1 AND topic = $2`, p.Group, p.Topic)
 }

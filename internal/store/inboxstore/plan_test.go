@@ -56,12 +56,12 @@ func parkTwice(t *testing.T, s *store.Store, db *sql.DB) {
 	tx, err := db.BeginTx(ctx, nil)
 	check(t, err)
 	defer func() { check(t, tx.Commit()) }()
-	check(t, s.Append(ctx, tx, p))
-	check(t, s.Append(ctx, tx, p))
-	_, err = s.Find(ctx, tx, p.Event())
+	check(t, s.Parked.Append(ctx, tx, p))
+	check(t, s.Parked.Append(ctx, tx, p))
+	_, err = s.Parked.Find(ctx, tx, p.Event())
 	check(t, err)
-	_, _, err = s.Died(ctx, tx, p.Event())
+	_, _, err = s.Parked.Died(ctx, tx, p.Event())
 	check(t, err)
 	p.State = "dead"
-	check(t, s.Put(ctx, tx, p))
+	check(t, s.Parked.Put(ctx, tx, p))
 }

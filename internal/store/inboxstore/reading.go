@@ -10,7 +10,7 @@ import (
 )
 
 // UnfinishedAges returns the age of [consume.Reading.Unfinished] for each subscription whose ids depend on it.
-func (s *Store) UnfinishedAges(ctx context.Context) (map[Subscription]time.Duration, error) {
+func (s *Subscriptions) UnfinishedAges(ctx context.Context) (map[Subscription]time.Duration, error) {
 	all := make(map[Subscription]time.Duration)
 	return all, s.Rows(ctx, s.db, func(rows *sql.Rows) error {
 		var sub Subscription

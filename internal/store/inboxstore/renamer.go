@@ -218,7 +218,7 @@ func (r *Renamer) move(ctx context.Context, tx dialect.Querier, o Rename, from *
 	}
 	for _, table := range r.tables {
 		set := `grp = $2`
-		if table == "seambus_parked" { // the id of a cause depends on the group; [Store.FindCauses] sets it again
+		if table == "seambus_parked" { // the id of a cause depends on the group; [Causes.FindCauses] sets it again
 			set += `, cause = NULL`
 		}
 		if _, err := r.run.Exec(ctx, tx, `UPDATE `+table+` SET `+set+` WHERE grp = $1 {all}`, o.From, o.To); err != nil {

@@ -193,18 +193,18 @@ func TestRenameKeepsNotesAndDeletesSummaries(t *testing.T) {
 		s, err := Open(ctx, f.db, f.of, sql.LevelDefault)
 		f.must(err)
 		d.Exec(t, f.db, `UPDATE seambus_parked SET state = 'dead', cause = NULL WHERE grp = 'mail'`)
-		_, err = s.FindCauses(ctx, 10)
+		_, err = s.Causes.FindCauses(ctx, 10)
 		f.must(err)
 		topics := []string{"11", "13"}
 		for _, n := range topics {
-			f.must(s.NoteCause(ctx, causeOf("mail", n, n, n, n), CauseNote{Text: "ticket " + n}))
-			f.must(s.NoteCause(ctx, causeOf("letters", n, n, n, n), CauseNote{Text: "of an earlier group"}))
+			f.must(s.Causes.Note(ctx, causeOf("mail", n, n, n, n), CauseNote{Text: "ticket " + n}))
+			f.must(s.Causes.Note(ctx, causeOf("letters", n, n, n, n), CauseNote{Text: "of an earlier group"}))
 			_, err = NewSummaries(f.db, f.of).Report(ctx, Subscription{Group: "mail", Topic: n}, "process", &consume.Snapshot{}, true)
 			f.must(err)
 		}
 
 		f.must(f.rename(f.db))
-		_, err = s.FindCauses(ctx, 10)
+		_, err = s.Causes.FindCauses(ctx, 10)
 		f.must(err)
 		for _, n := range topics {
 			if f.count(`seambus_notes n JOIN seambus_parked p ON p.cause = n.cause`, `p.grp = 'letters' AND n.note = 'ticket `+n+`'`) != 1 {

@@ -12,22 +12,22 @@ import (
 // versions, because they may come from its decoder. So the lane becomes due, and its replay decides.
 
 // Reconsider makes a locked lane due if a dead letter holds it, and events wait behind the letter.
-func (s *Store) Reconsider(ctx context.Context, tx *sql.Tx, l Lane) error {
+func (s *Lanes) Reconsider(ctx context.Context, tx *sql.Tx, l Lane) error {
 	_, err := s.Exec(ctx, tx, replayHeld+` AND (SELECT state`+blocksLane+firstInLane+`) = 'dead'
   AND (SELECT seq`+blocksLane+firstInLane+` OFFSET 1) IS NOT NULL`, l.Group, l.Topic, l.Key)
 	return err
 }
 
 // After returns at most limit events of a lane whose sequence is higher than after, by the rules of
-// [Store.Head].
-func (s *Store) After(ctx context.Context, q dialect.Querier, l Lease, after int64, limit int) ([]Parked, error) {
+// [Lanes.Head].
+func (s *Lanes) After(ctx context.Context, q dialect.Querier, l Lease, after int64, limit int) ([]Parked, error) {
 	return dbpool.Collect(ctx, s.Runner, q, func(rows *sql.Rows) (Parked, error) { return scanWithServer(rows) },
 		inLeasedLane+` AND seq > $5 ORDER BY partition_key, grp, topic, seq LIMIT $6`, l.Group, l.Topic, l.Key, l.token, after, limit)
 }
 
 // LetPass ends the hold of the letter that is first in its lane. behind has the next events of the lane,
 // and the last of them moves in front of the others. LetPass does nothing if the letter has changed.
-func (s *Store) LetPass(ctx context.Context, tx *sql.Tx, letter *Parked, behind []Parked) error {
+func (s *Lanes) LetPass(ctx context.Context, tx *sql.Tx, letter *Parked, behind []Parked) error {
 	if held, err := s.LockHeld(ctx, tx, letter.In()); err != nil || !held {
 		return err
 	}

@@ -8,6 +8,10 @@ import (
 	"github.com/seambus/seambus/internal/db/dialect"
 )
 
+// Subscriptions stores the settings of each subscription: retentions, types, pauses and the shares
+// of a rate limit.
+type Subscriptions struct{ *database }
+
 // Subscription is a group with one of its topics. An empty topic stands for all topics of the group.
 type Subscription struct{ Group, Topic string }
 
@@ -18,7 +22,7 @@ type Retention struct {
 }
 
 // Retentions returns the retentions that the services have stored.
-func (s *Store) Retentions(ctx context.Context) (map[Subscription]Retention, error) {
+func (s *Subscriptions) Retentions(ctx context.Context) (map[Subscription]Retention, error) {
 	all := make(map[Subscription]Retention)
 	err := s.Rows(ctx, s.db, func(rows *sql.Rows) error {
 		var sub Subscription
@@ -36,7 +40,7 @@ const keptFrom = `CASE seambus_retentions.ids WHEN 0 THEN seambus_retentions.kep
   ELSE {server greatest}{sqlite max}(seambus_retentions.kept_from, excluded.began_at - seambus_retentions.ids / 1000) END`
 
 // SetRetention stores the retention of a subscription.
-func (s *Store) SetRetention(ctx context.Context, sub Subscription, r Retention) error {
+func (s *Subscriptions) SetRetention(ctx context.Context, sub Subscription, r Retention) error {
 	expire := 0
 	if r.ExpireVersions {
 		expire = 1
@@ -51,7 +55,7 @@ ON CONFLICT (grp, topic) DO UPDATE SET kept_from = `+keptFrom+`,
 
 // IDsKeptFrom returns the time before which the retentions so far may have deleted ids of a subscription,
 // by the database's clock. It returns [sql.ErrNoRows] if the subscription has stored none.
-func (s *Store) IDsKeptFrom(ctx context.Context, sub Subscription) (time.Time, error) {
+func (s *Subscriptions) IDsKeptFrom(ctx context.Context, sub Subscription) (time.Time, error) {
 	var from, now int64
 	var retention time.Duration
 	err := s.Row(ctx, s.db, `SELECT kept_from, ids, `+dialect.NowMicros+` FROM seambus_retentions
@@ -60,19 +64,4 @@ WHERE grp = $1 AND topic IN ($2, '') ORDER BY topic DESC LIMIT 1`, sub.Group, su
 		from = max(from, now-retention.Microseconds())
 	}
 	return dialect.Time(from), err
-}
-
-// Swept returns the sequence up to which a subscription has no ids any more. It returns zero if the
-// id with this sequence is gone: SQLite and restored databases use sequences again.
-func (s *Store) Swept(ctx context.Context, sub Subscription) (sequence int64, err error) {
-	err = s.Row(ctx, s.db, `SELECT coalesce(max(r.swept_seq), 0) FROM seambus_retentions r JOIN seambus_inbox i ON i.seq = r.swept_seq
-WHERE r.grp = $1 AND r.topic = $2 AND {micros i.handled_at} = r.swept_at`, sub.Group, sub.Topic).Scan(&sequence)
-	return sequence, err
-}
-
-// SetSwept stores that a subscription has no ids up to last, which is an id of another subscription.
-func (s *Store) SetSwept(ctx context.Context, sub Subscription, last AgedID) error {
-	_, err := s.Exec(ctx, s.db, `UPDATE seambus_retentions SET swept_seq = $3, swept_at = $4 WHERE grp = $1 AND topic = $2`,
-		sub.Group, sub.Topic, last.Sequence, last.at)
-	return err
 }

@@ -30,7 +30,7 @@ func Checksum(msg *message.Message) int64 {
 	return 1<<32 | int64(crc32.Update(sum, castagnoli, msg.Payload))
 }
 
-// ReasonReused is the reason of an event that [Store.KeepReused] has stored, and the detail of its
+// ReasonReused is the reason of an event that [Backfills.KeepReused] has stored, and the detail of its
 // audit entry. [GroupReader.Reuse] finds old entries by this text.
 const ReasonReused = "its id was used for an earlier event"
 
@@ -69,7 +69,7 @@ func AddMessage(facts *fate.Reuse, msg *message.Message) {
 // KeepReused stores events as stale whose ids the group has applied for other events. It leaves out
 // an event that the group has applied or parked meanwhile, and returns the others. They must have
 // [StateStale], and get the numbers from first on.
-func (s *Store) KeepReused(ctx context.Context, tx *sql.Tx, first int64, events []*Parked) (kept []*Parked, err error) {
+func (s *Backfills) KeepReused(ctx context.Context, tx *sql.Tx, first int64, events []*Parked) (kept []*Parked, err error) {
 	for i, p := range events {
 		checksum := Checksum(p.Message)
 		taken, err := s.change(ctx, tx, `UPDATE seambus_inbox SET stale = 1, checksum = $5 WHERE `+isEvent+` AND stale = 0
@@ -82,22 +82,14 @@ func (s *Store) KeepReused(ctx context.Context, tx *sql.Tx, first int64, events 
 		if !taken {
 			continue
 		}
-		if err := s.noteReplaced(ctx, tx, p.Event()); err != nil {
+		if err := s.parked.noteReplaced(ctx, tx, p.Event()); err != nil {
 			return nil, err
 		}
 		p.Sequence = first + int64(i)
-		if err := s.appendStale(ctx, tx, p); err != nil {
+		if err := s.parked.appendStale(ctx, tx, p); err != nil {
 			return nil, err
 		}
 		kept = append(kept, p)
 	}
 	return kept, nil
-}
-
-// noteReplaced notes the key that is stored with the id of e. A redrive of e overwrites that key.
-func (s *Store) noteReplaced(ctx context.Context, tx *sql.Tx, e Event) error {
-	if err := s.Row(ctx, tx, `SELECT partition_key FROM seambus_inbox WHERE `+isEvent, e.Group, e.Source, e.ID, e.Topic).Scan(&e.Key); err != nil {
-		return err
-	}
-	return s.Note(ctx, tx, "seambus", "a repair has stored another event with the id of this handled one", actionReuse, e, "")
 }

@@ -8,7 +8,7 @@ import (
 	"github.com/seambus/seambus/internal/store/scan"
 )
 
-// Searcher finds the events of one inbox for package erase. It writes nothing; [Store.EraseEvent]
+// Searcher finds the events of one inbox for package erase. It writes nothing; [Eraser.EraseEvent]
 // erases them.
 type Searcher struct{ run *scan.Searcher }
 

@@ -16,12 +16,12 @@ const answers = ` IN (0, ` + dialect.ServerID + `)`
 // EmptyWrite changes no row, and a read-only server refuses it.
 const EmptyWrite = `DELETE FROM seambus_inbox WHERE 1 = 0`
 
-// trialSize is the size of the row of [Store.TryWrite]. A small row would fit into a page that has room.
+// trialSize is the size of the row of [database.TryWrite]. A small row would fit into a page that has room.
 const trialSize = 128 << 10
 
 // TryWrite writes a row that needs new space, and deletes it in the same transaction. It commits, because
 // SQLite writes to its file only then.
-func (s *Store) TryWrite(ctx context.Context) (err error) {
+func (s *database) TryWrite(ctx context.Context) (err error) {
 	tx, err := s.Pool.Begin(ctx, sql.LevelDefault)
 	if err != nil {
 		return err
@@ -42,7 +42,7 @@ VALUES ('', '', '', '', $1, '', '', '', '{}', $2, 'dead', 0, '', '', 0)`, id, pa
 
 // CheckServer returns [failover.ErrOtherServer] unless tx runs on server, or server is zero. Claims
 // have this condition in their statements, and call CheckServer only if they were refused.
-func (s *Store) CheckServer(ctx context.Context, tx *sql.Tx, server int64) error {
+func (s *database) CheckServer(ctx context.Context, tx *sql.Tx, server int64) error {
 	if server == 0 {
 		return nil
 	}

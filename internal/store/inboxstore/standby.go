@@ -20,8 +20,8 @@ const hasStandbyText = `{postgres SELECT 1 WHERE current_setting('synchronous_st
 // returns false, and does nothing, if commits wait for no standby.
 //
 // Only a transaction that has written waits, and standbys get commits in order. So it inserts an id
-// that no event has, and deletes it again. [Store.Change] always writes, and does not need this.
-func (s *Store) WaitForStandbyAtCommit(ctx context.Context, tx *sql.Tx, l Lane) (waits bool, err error) {
+// that no event has, and deletes it again. [ParkedEvents.Change] always writes, and does not need this.
+func (s *Claims) WaitForStandbyAtCommit(ctx context.Context, tx *sql.Tx, l Lane) (waits bool, err error) {
 	if !s.Shared() {
 		return false, nil
 	}
@@ -33,8 +33,8 @@ func (s *Store) WaitForStandbyAtCommit(ctx context.Context, tx *sql.Tx, l Lane) 
 		return false, err
 	}
 	none := Event{Lane: Lane{Group: l.Group, Topic: l.Topic}, ID: rand.Text()}
-	if _, err := s.insertID(ctx, tx, none, 0); err != nil {
+	if _, err := s.ids.insertID(ctx, tx, none, 0); err != nil {
 		return false, err
 	}
-	return true, s.deleteID(ctx, tx, none)
+	return true, s.ids.deleteID(ctx, tx, none)
 }

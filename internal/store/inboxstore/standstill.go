@@ -97,7 +97,7 @@ func (in *Inspector) LastOperated(ctx context.Context, sub Subscription) (time.D
 WHERE grp = $1 AND topic = $2 AND action NOT IN ('expire', 'erase', '`+ActionSkipCopy+`')`, sub.Group, sub.Topic, dialect.RateRows)
 }
 
-// LastHandled is like [Store.LastHandled] for one subscription. It searches more ids, because a busy
+// LastHandled is like [History.LastHandled] for one subscription. It searches more ids, because a busy
 // group may have written all of the latest ones.
 func (in *Inspector) LastHandled(ctx context.Context, sub Subscription) (time.Duration, bool, error) {
 	return in.ago(ctx, `SELECT {until max(handled_at)} FROM (SELECT grp, topic, handled_at FROM seambus_inbox ORDER BY seq DESC LIMIT $3) latest
@@ -105,7 +105,7 @@ WHERE grp = $1 AND topic = $2`, sub.Group, sub.Topic, window)
 }
 
 // LargestCause returns the latest letter of the cause with the most letters, their number, and the time of
-// the first. It reads the same limit letters of the group as [Store.ParkedByTopic]. The number is zero if
+// the first. It reads the same limit letters of the group as [History.ParkedByTopic]. The number is zero if
 // there are none.
 func (in *Inspector) LargestCause(ctx context.Context, sub Subscription, limit int) (e consume.Example, n int, first time.Time, _ error) {
 	var micros int64

@@ -54,7 +54,7 @@ const (
 	DiscardStale
 	Erase
 	Forget
-	EraseUnhandled // in the other states, [Store.EraseEvent] loses no work
+	EraseUnhandled // in the other states, [Eraser.EraseEvent] loses no work
 )
 
 // changes lists the states in which each change is allowed, and the state that follows. In any other
@@ -112,7 +112,7 @@ func (c Change) allowed() string {
 // Keep is a part of their transaction.
 // Park and AddPast leave out the first, because they only add the event to a queue, and its replay
 // locks the id. So does DelayParked, which leaves the event in its queue.
-// The other changes of one event call [Store.Change].
+// The other changes of one event call [ParkedEvents.Change].
 
 // Record is what the inbox knows about an event.
 type Record struct {
@@ -124,13 +124,13 @@ type Record struct {
 
 // Change locks the event of p for c, and calls write with the event's record. write must ask the
 // table whether its change is allowed. Then Change derives the state of the lane from its events.
-// The transaction must have [Store.OwnLevel].
-func (s *Store) Change(ctx context.Context, tx *sql.Tx, p *Parked, c Change, write func(Record) error) error {
+// The transaction must have [database.OwnLevel].
+func (s *ParkedEvents) Change(ctx context.Context, tx *sql.Tx, p *Parked, c Change, write func(Record) error) error {
 	if err := s.lockID(ctx, tx, p.Event(), c.To()); err != nil {
 		return err
 	}
 	lanes := []Lane{p.In()}
-	if err := s.lockLane(ctx, tx, lanes[0]); err != nil {
+	if err := s.lanes.lockLane(ctx, tx, lanes[0]); err != nil {
 		return err
 	}
 	r, err := s.find(ctx, tx, p.Event(), "")
@@ -139,7 +139,7 @@ func (s *Store) Change(ctx context.Context, tx *sql.Tx, p *Parked, c Change, wri
 	}
 	if r.Sequence != 0 && r.Lane != p.Lane { // a decoder has given the parked event another key
 		lanes = append(lanes, Lane{p.Group, p.Topic, r.Lane})
-		if err := s.lockLane(ctx, tx, lanes[1]); err != nil {
+		if err := s.lanes.lockLane(ctx, tx, lanes[1]); err != nil {
 			return err
 		}
 	}
@@ -147,12 +147,12 @@ func (s *Store) Change(ctx context.Context, tx *sql.Tx, p *Parked, c Change, wri
 		return err
 	}
 	for _, l := range lanes {
-		if err := s.settle(ctx, tx, l); err != nil {
+		if err := s.lanes.settle(ctx, tx, l); err != nil {
 			return err
 		}
 	}
 	if c == GiveUpNow { // no replay has seen this letter
-		return s.Reconsider(ctx, tx, lanes[0])
+		return s.lanes.Reconsider(ctx, tx, lanes[0])
 	}
 	return nil
 }
@@ -160,29 +160,29 @@ func (s *Store) Change(ctx context.Context, tx *sql.Tx, p *Parked, c Change, wri
 // lockID waits for a transaction that handles e, and makes later ones wait. It inserts the id and
 // deletes it again; the lock stays. The row must not stay, because it would say that the event
 // is handled.
-func (s *Store) lockID(ctx context.Context, tx *sql.Tx, e Event, to State) error {
+func (s *ParkedEvents) lockID(ctx context.Context, tx *sql.Tx, e Event, to State) error {
 	switch {
 	case !s.Shared(): // the lock on the lane locks the whole database
 		return nil
 	case s.Name() == dialect.MySQL && Replay.AllowedIn(to):
 		// It is enough to wait, because a replay follows. If the replay found a deleted id, InnoDB
-		// would also lock the ids beside it while the handler runs. See also [Store.Overtook].
+		// would also lock the ids beside it while the handler runs. See also [Delays.Overtook].
 		// The result must be read: with MariaDB, the driver's Exec of a prepared SELECT never returns.
 		return s.Row(ctx, tx, `SELECT count(*) FROM seambus_inbox WHERE `+isEvent+` FOR UPDATE`, e.Group, e.Source, e.ID, e.Topic).Scan(new(int))
 	}
-	if inserted, err := s.insertID(ctx, tx, e, 0); err != nil || !inserted {
+	if inserted, err := s.ids.insertID(ctx, tx, e, 0); err != nil || !inserted {
 		return err
 	}
-	return s.deleteID(ctx, tx, e)
+	return s.ids.deleteID(ctx, tx, e)
 }
 
 // Find returns the record of an event. It takes no lock, unless a handler's transaction needs one to
 // see the latest commits.
-func (s *Store) Find(ctx context.Context, tx *sql.Tx, e Event) (Record, error) {
+func (s *ParkedEvents) Find(ctx context.Context, tx *sql.Tx, e Event) (Record, error) {
 	return s.find(ctx, tx, e, s.latest())
 }
 
-func (s *Store) find(ctx context.Context, q dialect.Querier, e Event, lock string) (r Record, err error) {
+func (s *ParkedEvents) find(ctx context.Context, q dialect.Querier, e Event, lock string) (r Record, err error) {
 	var handled bool
 	err = s.Row(ctx, q, `SELECT EXISTS (SELECT 1 FROM seambus_inbox i WHERE i.grp = $1 AND i.topic = $2 AND i.event_id = $3 AND i.source = $4`+lock+`),
   coalesce(state, 'new'), coalesce(seq, 0), coalesce(partition_key, '')

@@ -18,7 +18,7 @@ type Rate struct {
 // Rates returns the rates of the subscriptions that have handled any of the latest events, and the
 // time that they cover. Rows are numbered roughly in the order of their times, so no index on the
 // time is necessary.
-func (s *Store) Rates(ctx context.Context) (all []Rate, within time.Duration, err error) {
+func (s *History) Rates(ctx context.Context) (all []Rate, within time.Duration, err error) {
 	var rows int
 	var oldest time.Duration
 	all, err = dbpool.Collect(ctx, s.slow, s.db, func(row *sql.Rows) (r Rate, err error) {
@@ -36,7 +36,7 @@ func (s *Store) Rates(ctx context.Context) (all []Rate, within time.Duration, er
 // Subscriptions calls fn for the groups and topics of handled events, perhaps several times for the
 // same ones. To be fast, it looks only at the versions of keys and at a thousand events of each
 // source. So it may miss a topic.
-func (s *Store) Subscriptions(ctx context.Context, fn func(group, topic string)) error {
+func (s *History) Subscriptions(ctx context.Context, fn func(group, topic string)) error {
 	err := s.eachPair(ctx, "seambus_versions", "topic", func(group, topic string) error {
 		fn(group, topic)
 		return nil

@@ -20,7 +20,7 @@ const (
 	WorkUnknown  Work = iota // the database user may not read seambus_backfills
 	WorkBackfill             // a new group gets past events
 	WorkRepair               // a group gets events that it has missed
-	WorkAgain                // a group handles events again; see [Store.ParkAgain]
+	WorkAgain                // a group handles events again; see [Backfills.ParkAgain]
 )
 
 // Name returns what the manual calls the work, with its article.
@@ -38,7 +38,7 @@ func (w Work) Remedy() string {
 // Unfinished returns the work for which the live events of a subscription wait, and since when. The
 // time is zero if they do not wait. Do not call it in a transaction that lacks the right to read
 // seambus_backfills.
-func (s *Store) Unfinished(ctx context.Context, q dialect.Querier, sub Subscription) (w Work, since time.Time, err error) {
+func (s *Backfills) Unfinished(ctx context.Context, q dialect.Querier, sub Subscription) (w Work, since time.Time, err error) {
 	var upTo, began int64
 	err = s.Row(ctx, q, `SELECT up_to, {micros since} FROM seambus_held WHERE `+ofLane, sub.Group, sub.Topic, everyKey).Scan(&upTo, &began)
 	switch {
@@ -49,14 +49,14 @@ func (s *Store) Unfinished(ctx context.Context, q dialect.Querier, sub Subscript
 	case upTo == 0:
 		return WorkAgain, dialect.Time(began), nil
 	}
-	b, _, err := s.Backfill(ctx, q, sub.Group, sub.Topic)
+	b, _, err := s.Find(ctx, q, sub.Group, sub.Topic)
 	if dialect.TroubleOf(err) == dialect.Denied {
 		return WorkUnknown, dialect.Time(began), nil
 	}
 	return b.Work(), dialect.Time(began), err
 }
 
-// Work returns the kind of a backfill. Only [Store.Unfinished] can tell [WorkAgain] from [WorkRepair].
+// Work returns the kind of a backfill. Only [Backfills.Unfinished] can tell [WorkAgain] from [WorkRepair].
 func (b *Backfill) Work() Work {
 	if b.Position == metadata.RepairPosition {
 		return WorkRepair
@@ -75,12 +75,12 @@ const storedTopics = `SELECT topic FROM seambus_retentions WHERE grp = $1`
 // Replays reports whether a process of a subscription is known to replay parked events. It returns
 // [ErrNoReplay] if the group is known to replay none. A group may replay without having stored
 // anything: it lacks the right, or does not call Inbox.Run.
-func (s *Store) Replays(ctx context.Context, sub Subscription) (bool, error) {
+func (s *Backfills) Replays(ctx context.Context, sub Subscription) (bool, error) {
 	topics, err := dbpool.Collect(ctx, s.Runner, s.db, dbpool.Column[string], storedTopics, sub.Group)
 	return replays(sub.Topic, topics, err)
 }
 
-// Replays is [Store.Replays] for a reader.
+// Replays is [Backfills.Replays] for a reader.
 func (s *GroupReader) Replays(ctx context.Context) (bool, error) {
 	var topic string
 	var topics []string

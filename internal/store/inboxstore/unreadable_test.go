@@ -37,13 +37,15 @@ func TestDiscardAndBackfillOfAMessageWithoutAKeyTakeTurns(t *testing.T) {
 				return p
 			}
 			letter, past := row("", "dead"), &store.Backfill{Group: "search", Topic: "orders", Next: int64(1000 * (i + 1))}
-			check(t, s.Put(ctx, db, letter))
+			check(t, s.Parked.Put(ctx, db, letter))
 			changes := []func(*sql.Tx) error{
-				func(tx *sql.Tx) error { return s.ParkPast(ctx, tx, past, []*store.Parked{row("shop", "ready")}) },
 				func(tx *sql.Tx) error {
-					return s.Change(ctx, tx, letter, store.Discard, func(r store.Record) error {
+					return s.Backfills.ParkPast(ctx, tx, past, []*store.Parked{row("shop", "ready")})
+				},
+				func(tx *sql.Tx) error {
+					return s.Parked.Change(ctx, tx, letter, store.Discard, func(r store.Record) error {
 						letter.Sequence = r.Sequence
-						return s.Decide(ctx, tx, letter, store.Discard)
+						return s.Parked.Decide(ctx, tx, letter, store.Discard)
 					})
 				},
 			}

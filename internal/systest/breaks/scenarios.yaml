@@ -65,7 +65,7 @@
 
 - promise: A long first step of a redriven event keeps the lease of its key.
   file: inbox/internal/replay/key.go
-  old: return r.Store.Renew(ctx, lease, r.set.Lease)
+  old: return r.Store.Lanes.Renew(ctx, lease, r.set.Lease)
   new: return nil
   package: internal/systest/scenarios
   test: TestCallOutlastsAllTimeouts/NATS

@@ -58,7 +58,7 @@
   level: all
 
 - promise: The inbox's sweep finds the groups and states without reading their rows.
-  file: internal/store/inboxstore/history.go
+  file: internal/store/inboxstore/database.go
   old: if s.Name() == dialect.SQLite {
   new: if s.Name() != dialect.Postgres {
   package: inbox
