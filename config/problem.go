@@ -3,6 +3,7 @@ package config
 import (
 	"cmp"
 	"context"
+	"database/sql/driver"
 	"errors"
 	"fmt"
 	"io"
@@ -184,10 +185,18 @@ func (l Link) unreached(err error) error {
 		text = fmt.Sprintf("%s refuses the login: %s: check the user, its password and its permissions", l, cause)
 	case serverError.MatchString(cause.Error()):
 		text = fmt.Sprintf("%s answers with an error: %s", l, cause)
-	case errors.Is(err, dialect.ErrNoAnswer), errors.Is(err, context.DeadlineExceeded), errors.Is(err, io.ErrUnexpectedEOF), errors.Is(err, io.EOF), errors.As(err, new(*net.OpError)):
+	case isSilence(err):
 		text = fmt.Sprintf("%s does not answer: %s", l, cause)
 	}
 	return errtext.Reworded(text, err)
+}
+
+// isSilence reports whether a connection has timed out or ended without an answer. A failed TLS handshake,
+// for example, is an answer.
+func isSilence(err error) bool {
+	causes := []error{dialect.ErrNoAnswer, context.DeadlineExceeded, driver.ErrBadConn, io.EOF, io.ErrUnexpectedEOF}
+	lostMySQL := strings.HasSuffix(err.Error(), "invalid connection") // the driver only logs the cause
+	return lostMySQL || errors.As(err, new(*net.OpError)) || slices.ContainsFunc(causes, func(c error) bool { return errors.Is(err, c) })
 }
 
 // serverError matches the code in an error that PostgreSQL or MySQL has sent.

@@ -32,3 +32,11 @@
   new: 'if f.typ.Elem() == secretType {'
   package: internal/systest/withbrokers
   test: TestReferenceWorksInEachKeyInABlockAndInAURL
+
+- promise: A database that has sent an error is not said to be silent.
+  file: config/problem.go
+  old: '"%s answers with an error: %s"'
+  new: '"%s does not answer: %s"'
+  package: config
+  test: TestServerThatSendsAnErrorIsNotSaidToBeSilent
+  level: all
