@@ -24,7 +24,7 @@ func bridgeCommand() *cobra.Command {
 	f := new(bridgeFlags)
 	c := &cobra.Command{
 		Use: "bridge", Short: "Move messages from an SQS queue to a topic, so that several groups can receive them", Args: usage(cobra.NoArgs),
-		Long: `Moves messages from another program's SQS FIFO queue to a topic. On SIGINT or SIGTERM it receives no more messages, moves
+		Long: `Moves messages from another program's FIFO or standard queue to a topic. On SIGINT or SIGTERM it receives no more messages, moves
 those that it already has, and ends. Body, attributes, MessageGroupId and a unique MessageDeduplicationId stay the same, and each
 message group keeps its order. The bridge neither creates nor changes the queue. Several bridges can share one queue.
 

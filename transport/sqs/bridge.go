@@ -1,6 +1,7 @@
 package sqs
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -44,9 +45,12 @@ type Bridged struct {
 // consumer and more groups need its messages: configure the topic with [WithFanout], and make the
 // old consumer a group of the topic. Body, attributes, MessageGroupId and MessageDeduplicationId
 // are copied unchanged, with one exception: the broker's message id replaces a deduplication id that
-// is reused, because the topic would drop its second use. So from must have [Queue.DeduplicationIDs].
+// is reused, because the topic would drop its second use. So a FIFO queue needs [Queue.DeduplicationIDs].
 // Bridge passes the chosen id on in the attribute seambus_message_id. If a message has no room for
 // that, the groups must treat their deduplication ids as unique.
+//
+// A standard queue needs no such setting, because its messages have only one id. A message without a
+// message group gets that of its ce_partitionkey, or else one of its own.
 //
 // Bridge runs until ctx ends. Then it receives nothing more, finishes the messages that it has, and
 // returns nil. An error means that it could not start, or names the messages that it could not
@@ -119,11 +123,11 @@ func (t *Transport) bridge(ctx context.Context, from Queue, topic string) (Bridg
 // queue, or that would take messages from a group.
 func (t *Transport) span(ctx context.Context, from Queue, topic string) (*queue, *batcher, error) {
 	from.External = true
-	name, err := fifoName(from.Name)
-	if err == nil && from.DeduplicationIDs == "" {
+	name, err := nameOf(from.Name)
+	if err == nil && from.DeduplicationIDs == "" && !from.standard() {
 		err = errors.New("DeduplicationIDs is empty: set unique if each event has its own deduplication id, or reused if a new event may have an earlier one")
 	}
-	if err := errors.Join(err, checkIDs(from.DeduplicationIDs)); err != nil {
+	if err := errors.Join(err, from.check()); err != nil {
 		return nil, nil, err
 	}
 	ctx, unlock, err := t.resolve(ctx, topic)
@@ -180,6 +184,9 @@ func verbatim(m *sqstypes.Message, ids string) *packed {
 	}
 	if ids != sqsapi.UniqueIDs {
 		p.dedup = aws.ToString(m.MessageId)
+	}
+	if p.group == "" { // from a standard queue
+		p.group = groupID(aws.ToString(p.attrs[event.MetaPartitionKey].StringValue), cmp.Or(aws.ToString(p.attrs[attrUUID].StringValue), p.dedup))
 	}
 	for _, name := range []string{attrUUID, event.MetaID, attrMessageID} {
 		if _, hasID := p.attrs[name]; hasID {

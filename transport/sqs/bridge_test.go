@@ -465,7 +465,7 @@ func TestBridgeRefusesUnsuitableQueues(t *testing.T) {
 	b.MustCreate("short.fifo", map[string]string{"RedrivePolicy": `{"deadLetterTargetArn":"a","maxReceiveCount":3}`})
 	for name, words := range map[string][]string{
 		"missing.fifo":     {"missing.fifo", "does not exist", "ask its owner"},
-		"standard":         {"standard", "ends in .fifo"},
+		"standard":         {"standard", "no deduplication ids"},
 		"short.fifo":       {"maxReceiveCount", "AllowNativeRedrive"},
 		"orders_one.fifo":  {"orders_one.fifo", "again and again"},
 		"":                 {"ends in .fifo"},

@@ -54,9 +54,10 @@ func (s *Settings) CreateMissing(ctx context.Context, needs transport.Needs) err
 // otherTopics returns the topics of needs and of the settings that needs does not subscribe to.
 func (s *Settings) otherTopics(needs transport.Needs) []string {
 	needs.Publishes = slices.Concat(needs.Publishes, s.FanoutTopics, slices.Collect(maps.Keys(s.TopicARNs)))
-	for name := range s.Queues {
-		topic, _, _ := strings.Cut(name, "/")
-		needs.Publishes = append(needs.Publishes, topic)
+	for name, q := range s.Queues {
+		if topic, _, _ := strings.Cut(name, "/"); !Queue(q).standard() {
+			needs.Publishes = append(needs.Publishes, topic)
+		}
 	}
 	return slices.DeleteFunc(needs.Topics(), func(topic string) bool {
 		return slices.ContainsFunc(needs.Subscriptions, func(sub transport.Subscription) bool { return sub.Topic == topic })

@@ -1,4 +1,5 @@
-// Package sqs sends events through Amazon SQS FIFO queues, alone or behind SNS FIFO topics.
+// Package sqs sends events through Amazon SQS FIFO queues, alone or behind SNS FIFO topics. It also
+// reads the standard queues of other programs; see [Queue.Name].
 //
 // A topic has one of two forms. With one group, it is a single queue ([WithSoleGroup],
 // [WithQueue]). With several groups, it is an SNS FIFO topic that sends to one queue per group

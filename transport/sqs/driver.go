@@ -41,7 +41,7 @@ type Settings struct {
 // QueueSettings contains the settings of one group's queue that differ from the defaults. See
 // [Queue].
 type QueueSettings struct {
-	Name               string `config:"name" doc:"The queue's name, which ends in .fifo, or its URL. Default: <topic>_<group>.fifo."`
+	Name               string `config:"name" doc:"The queue's name or its URL. Without .fifo at its end it is a standard queue, which needs external and any_order. Default: <topic>_<group>.fifo."`
 	External           bool   `config:"external" doc:"The queue belongs to another program. Seambus never creates or changes it."`
 	AllowNativeRedrive bool   `config:"allow_native_redrive" doc:"Accept a queue whose redrive policy allows fewer than 1000 receives. Events may then lose their order, because SQS moves a message away after this number of receives."`
 	AllowFilter        bool   `config:"allow_filter" doc:"Accept a filter on the queue's SNS subscription. SNS then drops each event that the filter does not accept, even if the group handles it. Default: a filter is an error."`

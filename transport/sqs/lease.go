@@ -62,21 +62,23 @@ func (s *source) expiring() []*batchItem {
 // of the group, so that it cannot undo the delay of a later nack.
 func (s *source) extension(h *held) *batchItem {
 	more := min(s.cfg.Lease, time.Until(h.last())).Truncate(time.Second)
+	receipt := h.receipt
 	it := &batchItem{
-		lane: h.group, value: change{h.receipt, seconds(more)},
+		lane: h.group, value: change{receipt, seconds(more)},
 		stale: s.unless(h, waiting, inFlight, deleting),
 	}
-	it.done = func(err error) { s.visibility.add(s.extended(h, it.sent.Add(more), err)...) }
+	it.done = func(err error) { s.visibility.add(s.extended(h, receipt, it.sent.Add(more), err)...) }
 	return it
 }
 
 // extended records the result of an extension. If the lease is lost, it returns the entries that
 // return later messages of the group to the broker.
-func (s *source) extended(h *held, until time.Time, err error) []*batchItem {
+func (s *source) extended(h *held, receipt string, until time.Time, err error) []*batchItem {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	h.renewing = false
 	switch {
+	case receipt != h.receipt: // see renews
 	case err == nil:
 		h.deadline = until
 	case h.state > inFlight: // the message was settled in the meantime, so the error does not matter

@@ -57,7 +57,7 @@ func (c *config) destinations() map[string]string {
 		names["*"] = c.Prefix + "*_" + c.SoleGroup + ".fifo"
 	}
 	for tg := range c.queues {
-		if name, err := c.queueName(tg.topic, tg.group); err == nil && !c.fansOut(tg.topic) {
+		if name, err := c.queueName(tg.topic, tg.group); err == nil && !c.fansOut(tg.topic) && !c.queues[tg].standard() {
 			names[tg.topic] = name
 		}
 	}

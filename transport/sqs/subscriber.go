@@ -23,7 +23,7 @@ var (
 
 // Subscribe checks the group's queue and starts to receive. The channel is closed when ctx ends, or
 // by Close of the subscriber or the transport. Subscribe returns an error if the queue does not
-// exist, keeps no order, or belongs to another group.
+// exist, or belongs to another group.
 func (s *Subscriber) Subscribe(ctx context.Context, topic string) (<-chan *message.Message, error) {
 	return s.member.Subscribe(ctx, topic)
 }

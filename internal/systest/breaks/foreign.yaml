@@ -209,3 +209,31 @@
   new: '&& a != b'
   package: transport/sqs
   test: TestSecondGroupWithoutSNSIsRefused
+
+- promise: Only a group with any_order reads a standard queue.
+  file: transport/sqs/transport.go
+  old: 'Unordered: q.standard(), '
+  new: ''
+  package: transport/sqs
+  test: TestStandardQueueNeedsAnyOrderOnlyForItsGroup
+
+- promise: No message of a standard queue waits for another one.
+  file: transport/sqs/receive.go
+  old: 'h.group = h.id //'
+  new: 'h.group = "" //'
+  package: transport/sqs
+  test: TestLongCallOnAStandardQueueRunsOnceAndBlocksNothing
+
+- promise: A second delivery of a standard queue does not cancel the running handler.
+  file: transport/sqs/receive.go
+  old: 'if s.renews(h) {'
+  new: 'if false {'
+  package: transport/sqs
+  test: TestLongCallOnAStandardQueueRunsOnceAndBlocksNothing
+
+- promise: A bridge moves the messages of a standard queue.
+  file: transport/sqs/bridge.go
+  old: 'if p.group == "" {'
+  new: 'if false {'
+  package: transport/sqs
+  test: TestBridgeMovesAStandardQueue

@@ -51,7 +51,7 @@ func (q *queue) highThroughput() bool {
 // throttlesQueue counts a request to a queue without high throughput, and reports whether it is one
 // too many.
 func (b *Broker) throttlesQueue(q *queue, op string) bool {
-	return b.choose.seeded() && !q.highThroughput() && q.quota.exceeds(op, 1, perSecond)
+	return b.choose.seeded() && !q.standard() && !q.highThroughput() && q.quota.exceeds(op, 1, perSecond)
 }
 
 // admit checks a batch for a queue, and applies the quotas.

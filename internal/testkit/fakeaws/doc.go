@@ -1,4 +1,4 @@
-// Package fakeaws is a fake of SQS FIFO and SNS FIFO for tests and benchmarks. A [Broker] has the
+// Package fakeaws is a fake of SQS and of SNS FIFO for tests and benchmarks. A [Broker] has the
 // methods of the SDK's clients, which also work in a testing/synctest bubble, and it answers the
 // real SDK over HTTP. Tests can inject [Faults].
 //
@@ -33,6 +33,8 @@
 //	delivery by SNS  | SNS drops a message without an error if the queue is missing, its policy does
 //	                 | not name the topic, it refuses the message, or a filter does. Without raw
 //	                 | delivery, SNS wraps the message.
+//	standard queues  | Their messages have no groups, deduplication ids or sequence numbers, and
+//	                 | their receives no attempt id.
 //	lists            | Topics and subscriptions come in pages. The fake's have two entries.
 //
 // In other cases AWS may choose. [New] takes the plain choice, for benchmarks and for tests that
@@ -49,6 +51,7 @@
 //	list results in any order       | in order         | shuffled
 //	refuse a stale handle           | with one code    | with one of three codes; a delete may also
 //	                                |                  | report success and delete nothing
+//	repeat a deleted message        | never            | on a standard queue, one of 10
 //	throttle SQS                    | never            | above 300 calls a second for each action
 //	                                |                  | and queue, or with high throughput group
 //	throttle SNS                    | never            | above 300 messages a second for a group, or
@@ -62,8 +65,8 @@
 //	accept for a deleted queue      | never            | for up to 60 s; the messages are lost
 //	deliver from SNS late           | at once          | after up to 0.1 s, in each group's order
 //
-// The fake has no standard queues, rights, KMS keys or CloudWatch, no quotas of a region, and none
-// for calls that manage queues and topics. It never repeats a message that was deleted in time, and
+// The fake has no fair queues, rights, KMS keys or CloudWatch, no quotas of a region, and none
+// for calls that manage queues and topics. A FIFO queue never repeats a message that was deleted in time, and
 // SNS never loses one that passes a filter.
 //
 // Read fake.go, queue.go and choose.go first. sqs.go, send.go, receive.go, sns.go and publish.go

@@ -11,7 +11,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/sqs"
 )
 
-// MustCreate creates a FIFO queue with these additional attributes.
+// MustCreate creates a queue with these additional attributes. Its name says whether it is FIFO.
 func (b *Broker) MustCreate(name string, attrs map[string]string) {
 	all := map[string]string{"FifoQueue": "true"}
 	if !strings.HasSuffix(name, ".fifo") {

@@ -57,6 +57,7 @@ type message struct {
 	receives int
 	receipt  string // empty unless it is in flight
 	attempt  string // the id of its last receive
+	standard bool   // it is in a standard queue, where group and dedup are its own and hidden
 }
 
 // text returns the name of a message in tests: its Watermill UUID, or without one its body.
@@ -103,6 +104,8 @@ func (b *Broker) accept(seen dedup, m *message, perGroup bool) (_ accepted, isNe
 	return seen[scope], true
 }
 
+func (q *queue) standard() bool { return !strings.HasSuffix(q.name, ".fifo") }
+
 // seconds returns an attribute that is a duration.
 func (q *queue) seconds(attribute string) time.Duration {
 	n, _ := strconv.Atoi(q.attrs.now()[attribute])
@@ -116,6 +119,9 @@ func (q *queue) wake() {
 
 // put adds a message to a queue, unless it is a duplicate. It is on its way for the time transit.
 func (b *Broker) put(q *queue, m *message, transit time.Duration) accepted {
+	if m.standard = q.standard(); m.standard {
+		m.group, m.dedup = b.next(), b.next()
+	}
 	ids, isNew := b.accept(q.dedup, m, q.attrs.now()["DeduplicationScope"] == "messageGroup")
 	if !isNew {
 		return ids

@@ -34,6 +34,9 @@ func (b *Broker) ReceiveMessage(ctx context.Context, in *sqs.ReceiveMessageInput
 		if p.most < 1 || p.most > maxEntries || in.WaitTimeSeconds > maxLongPoll || p.visibility > maxVisible || !isToken(p.attempt) {
 			return nil, Error("InvalidParameterValue", "%d messages for %s, wait %d s, attempt %q", p.most, p.visibility, in.WaitTimeSeconds, p.attempt)
 		}
+		if q.standard() && p.attempt != "" {
+			return nil, Error("InvalidParameterValue", "a standard queue takes no attempt id")
+		}
 		if b.throttlesQueue(q, "ReceiveMessage") {
 			return nil, Error(throttled, "queue %s", q.name)
 		}
@@ -123,14 +126,17 @@ func (m *message) received(in *sqs.ReceiveMessageInput) sqstypes.Message {
 	for _, name := range in.AttributeNames { //nolint:staticcheck // other programs still use it
 		asked = append(asked, sqstypes.MessageSystemAttributeName(name))
 	}
+	system := map[string]string{
+		"ApproximateReceiveCount": strconv.Itoa(m.receives), "SentTimestamp": strconv.FormatInt(m.sent.UnixMilli(), 10),
+		"ApproximateFirstReceiveTimestamp": strconv.FormatInt(m.first.UnixMilli(), 10),
+	}
+	if !m.standard {
+		system["MessageGroupId"], system["MessageDeduplicationId"], system["SequenceNumber"] = m.group, m.dedup, m.sequence()
+	}
 	return sqstypes.Message{
 		MessageId: new(m.id), ReceiptHandle: new(m.receipt), Body: new(m.body), MD5OfBody: new(m.md5),
 		MessageAttributes: named(maps.Clone(m.attrs), in.MessageAttributeNames),
-		Attributes: named(map[string]string{
-			"ApproximateReceiveCount": strconv.Itoa(m.receives), "MessageGroupId": m.group, "MessageDeduplicationId": m.dedup,
-			"SequenceNumber": m.sequence(), "SentTimestamp": strconv.FormatInt(m.sent.UnixMilli(), 10),
-			"ApproximateFirstReceiveTimestamp": strconv.FormatInt(m.first.UnixMilli(), 10),
-		}, asked),
+		Attributes:        named(system, asked),
 	}
 }
 
@@ -168,6 +174,8 @@ func (b *Broker) deleteMessages(q *queue, op string, in ...sqstypes.DeleteMessag
 	}
 	return b.each(op, entries, func(_ int, e *entry) string {
 		switch {
+		case e.message != nil && q.standard() && b.choose.oneIn(10): // a server has missed the delete
+			q.show(e.message)
 		case e.message != nil && e.message.receipt != "":
 			q.remove(e.message)
 		case !b.choose.oneIn(2):

@@ -56,6 +56,10 @@ func (b *Broker) send(op string, url *string, in ...sqstypes.SendMessageBatchReq
 			body: aws.ToString(e.MessageBody), attrs: e.MessageAttributes, group: aws.ToString(e.MessageGroupId), dedup: aws.ToString(e.MessageDeduplicationId),
 		}
 		m.dedupByContent(q.attrs.now())
+		if q.standard() && m.dedup != "" {
+			return nil, Error("InvalidParameterValue", "a standard queue takes no deduplication id")
+		}
+		m.standard = q.standard()
 		entries[i], total = entry{id: e.Id, message: m}, total+m.size()
 	}
 	if total > maxTotal {
@@ -100,7 +104,7 @@ var (
 // invalid returns the error code if no queue or topic would accept a message, else nothing.
 func (m *message) invalid() string {
 	switch {
-	case m.group == "" || m.dedup == "":
+	case !m.standard && (m.group == "" || m.dedup == ""):
 		return "MissingParameter"
 	case m.body == "" || !xmlText(m.body):
 		return "InvalidMessageContents"

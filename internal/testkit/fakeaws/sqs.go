@@ -104,6 +104,10 @@ func newQueue(name string, given map[string]string) *queue {
 		"DeduplicationScope": "queue", "FifoThroughputLimit": "perQueue", "MaximumMessageSize": "1048576",
 		"MessageRetentionPeriod": "345600", "VisibilityTimeout": "30", "QueueArn": q.arn, "CreatedTimestamp": strconv.FormatInt(q.created.Unix(), 10),
 	}
+	if q.standard() {
+		delete(q.attrs.inEffect, "DeduplicationScope")
+		delete(q.attrs.inEffect, "FifoThroughputLimit")
+	}
 	maps.Copy(q.attrs.inEffect, given)
 	return q
 }

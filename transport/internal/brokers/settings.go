@@ -52,8 +52,12 @@ func SQSRedriveHarm(queue string, attrs map[string]string) string {
 	if !has || n >= leastReceives {
 		return ""
 	}
-	return fmt.Sprintf("queue %q has a redrive policy that moves a message away after %d receives: then later messages of its key are handled first, "+
-		"and each return of an unhandled message counts as a receive; set maxReceiveCount to %d", queue, n, leastReceives)
+	harm := "later messages of its key are handled first"
+	if !strings.HasSuffix(queue, ".fifo") {
+		harm = "the group never gets it"
+	}
+	return fmt.Sprintf("queue %q has a redrive policy that moves a message away after %d receives: then %s, "+
+		"and each return of an unhandled message counts as a receive; set maxReceiveCount to %d", queue, n, harm, leastReceives)
 }
 
 // redriveAfter returns the number of receives in a redrive policy. The number may be written as a
