@@ -47,7 +47,7 @@ func (x *examination) readSchedules(ctx context.Context, db *sql.DB, box store) 
 	if err != nil {
 		return err
 	}
-	rows, err := s.AllRecurring(ctx)
+	rows, err := s.Schedules.All(ctx)
 	x.misspeltSchedules(rows, box)
 	for _, r := range rows {
 		x.reviewRule(&r, box.path[1])
@@ -57,7 +57,7 @@ func (x *examination) readSchedules(ctx context.Context, db *sql.DB, box store) 
 				recurrence.AheadRemedy(box.prefix, r.Source, r.Name), box.path...)
 		}
 		if r.Rule != recurrence.Off && len(x.config.Outboxes) > 1 {
-			digest, unread := s.LastDigest(ctx, &r)
+			digest, unread := s.Schedules.LastDigest(ctx, &r)
 			err = cmp.Or(err, unread)
 			x.mu.Lock()
 			x.running = append(x.running, runningSchedule{box.path[1], r.Source, r.Name, digest})

@@ -261,7 +261,7 @@ func (x *examination) waitingTopics(ctx context.Context, db *sql.DB, box store) 
 	if err != nil {
 		return err
 	}
-	latest, err := s.LatestTopics(ctx)
+	latest, err := s.Topics.Latest(ctx)
 	if err != nil {
 		return err
 	}

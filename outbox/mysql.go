@@ -63,7 +63,7 @@ func (o *Outbox) insertAtCommit(ctx context.Context, tx Execer, keys event.Keys,
 			o.relay.Recorded(n)
 			return nil
 		}}
-		n, err := o.store.Insert(hold.With(ctx), tx, part)
+		n, err := o.store.Writer.Insert(hold.With(ctx), tx, part)
 		switch {
 		case err != nil, hold.Taken:
 		case needsOrder:

@@ -31,10 +31,10 @@ func (op *Operator) Status(ctx context.Context) (Status, error) { return op.Stat
 // StatusUpTo is like [Operator.Status], but no count is higher than most. So it is as fast with a
 // million waiting rows as with a few. Zero means no limit.
 func (op *Operator) StatusUpTo(ctx context.Context, most int) (Status, error) {
-	d, err := op.store.Depth(ctx, most)
+	d, err := op.store.Unpublished.Depth(ctx, most)
 	var t time.Time
 	if err == nil {
-		t, err = op.store.Oldest(ctx)
+		t, err = op.store.Unpublished.Oldest(ctx)
 	}
 	if err != nil {
 		return Status{}, fmt.Errorf("outbox: status: %w", err)
@@ -44,7 +44,7 @@ func (op *Operator) StatusUpTo(ctx context.Context, most int) (Status, error) {
 		s.Oldest = max(time.Since(t), 0)
 	}
 	if s.Oldest > time.Minute && s.Held == 0 {
-		if s.Backlog, err = op.store.OnlyBacklogs(ctx, time.Minute); err != nil {
+		if s.Backlog, err = op.store.Unpublished.OnlyBacklogs(ctx, time.Minute); err != nil {
 			return Status{}, fmt.Errorf("outbox: status: %w", err)
 		}
 	}
@@ -122,7 +122,7 @@ type Row struct {
 // has an index: of the other rows, all between After and UpTo are read until Limit rows are found.
 func (op *Operator) Rows(ctx context.Context, f Filter) ([]Row, error) {
 	f.Limit = cmp.Or(f.Limit, defaultRows)
-	found, err := op.store.List(ctx, store.Filter(f))
+	found, err := op.store.Operations.List(ctx, store.Filter(f))
 	if err != nil {
 		return nil, fmt.Errorf("outbox: rows: %w", err)
 	}
@@ -139,7 +139,7 @@ func rowsOf(found []store.Detail) []Row {
 
 // Latest returns the sequence number of the latest row. It is zero if the table is empty.
 func (op *Operator) Latest(ctx context.Context) (int64, error) {
-	top, err := op.store.Top(ctx)
+	top, err := op.store.Unpublished.Top(ctx)
 	if err != nil {
 		return 0, fmt.Errorf("outbox: latest row: %w", err)
 	}
@@ -172,16 +172,16 @@ func (op *Operator) Records(ctx context.Context, ids ...string) (r Records, err 
 
 func (op *Operator) records(ctx context.Context, r *Records, ids []string) error {
 	// The scheduled events come first: a relay may move an event to the other rows between the two queries.
-	scheduled, err := op.store.ByID(ctx, store.Scheduled, ids)
+	scheduled, err := op.store.Operations.ByID(ctx, store.Scheduled, ids)
 	if err != nil && !dialect.TroubleOf(err).HidesTable() {
 		return err
 	}
-	rows, err := op.store.ByID(ctx, store.Pending, ids)
+	rows, err := op.store.Operations.ByID(ctx, store.Pending, ids)
 	if err != nil || len(rows)+len(scheduled) == 0 {
 		return err
 	}
 	r.Rows = append(append(r.Rows, rowsOf(rows)...), rowsOf(scheduled)...)
-	notes, err := op.store.AuditOf(ctx, ids)
+	notes, err := op.store.Audit.OfEvents(ctx, ids)
 	for _, n := range notes {
 		r.Audit = append(r.Audit, Note(n))
 	}
@@ -193,7 +193,7 @@ func (op *Operator) records(ctx context.Context, r *Records, ids []string) error
 func (op *Operator) RowsCausedBy(ctx context.Context, f Filter, ids ...string) (all []Row, err error) {
 	f.Limit = cmp.Or(f.Limit, defaultRows)
 	for some := range slices.Chunk(ids, causesAtOnce) {
-		found, err := op.store.ListCausedBy(ctx, store.Filter(f), some)
+		found, err := op.store.Operations.ListCausedBy(ctx, store.Filter(f), some)
 		if err != nil {
 			return nil, fmt.Errorf("outbox: rows by cause: %w", err)
 		}
@@ -205,7 +205,7 @@ func (op *Operator) RowsCausedBy(ctx context.Context, f Filter, ids ...string) (
 // Messages returns the rows with these numbers ([Row] Sequence) as the messages that a relay sends. It
 // leaves out rows that the outbox does not have. The message of a discarded or erased row is nil.
 func (op *Operator) Messages(ctx context.Context, sequences ...int64) (map[int64]*message.Message, error) {
-	rows, err := op.store.BySequence(ctx, sequences)
+	rows, err := op.store.History.BySequence(ctx, sequences)
 	if err != nil {
 		return nil, fmt.Errorf("outbox: messages: %w", err)
 	}
@@ -225,7 +225,7 @@ func (op *Operator) Messages(ctx context.Context, sequences ...int64) (map[int64
 // within is the time that they took. Published rows that are deleted do not count, so within is not
 // longer than the retention; it is zero if no published rows are kept.
 func (op *Operator) Rate(ctx context.Context) (events int, within time.Duration, err error) {
-	rows, events, oldest, err := op.store.Recorded(ctx, dialect.RateRows, min(dialect.RateTime, op.cfg.retention))
+	rows, events, oldest, err := op.store.History.Recorded(ctx, dialect.RateRows, min(dialect.RateTime, op.cfg.retention))
 	if err != nil {
 		return 0, 0, fmt.Errorf("outbox: rate: %w", err)
 	}

@@ -56,7 +56,7 @@ func (o *Outbox) serveRequests(ctx context.Context, all []*recurring) error {
 	if len(on) == 0 { // the table may be missing
 		return nil
 	}
-	open, err := o.store.Runs().Open(ctx, o.cfg.source)
+	open, err := o.store.Runs.Open(ctx, o.cfg.source)
 	for i := range open {
 		run := &open[i]
 		at := slices.IndexFunc(on, func(r *recurring) bool { return r.name == run.Name })
@@ -78,7 +78,7 @@ func (o *Outbox) serveRequest(ctx context.Context, r *recurring, run *store.Run)
 		return err
 	}
 	id := run.EventID()
-	won, err := o.store.Runs().Finish(ctx, run, func(ctx context.Context, tx dialect.Querier) error {
+	won, err := o.store.Runs.Finish(ctx, run, func(ctx context.Context, tx dialect.Querier) error {
 		return o.recordTick(eventid.With(ctx, func([]byte) string { return id }), tx, r, e)
 	})
 	if won {

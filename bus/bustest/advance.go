@@ -73,7 +73,7 @@ func (k *Kit) nextDue(ctx context.Context, end time.Time) (time.Time, error) {
 		if err != nil {
 			return time.Time{}, err
 		}
-		due, dueErr := box.NextDue(ctx)
+		due, dueErr := box.Due.Next(ctx)
 		schedules, err := d.store.Schedules(ctx)
 		if err = errors.Join(dueErr, err); err != nil {
 			return time.Time{}, err
@@ -108,7 +108,7 @@ func (k *Kit) hasten(ctx context.Context, d time.Duration) error {
 		}
 		box, err := outboxstore.Open(ctx, w.db, w.prefix, outboxstore.Patience)
 		if err == nil {
-			err = box.Hasten(ctx, d)
+			err = box.Due.Hasten(ctx, d)
 		}
 		if err != nil {
 			return err

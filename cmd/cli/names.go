@@ -278,7 +278,7 @@ func (l *lookup) readOutbox(ctx context.Context, s *store, db *sql.DB) error {
 		}
 		return err
 	}
-	latest, err := outboxstore.Lent(op).LatestTopics(ctx)
+	latest, err := outboxstore.Lent(op).Topics.Latest(ctx)
 	for _, t := range latest {
 		l.known.add(t.Name, "")
 	}

@@ -99,7 +99,7 @@ func (s *Schedule) regular(ctx context.Context) (all []Occurrence, _ error) {
 	}
 	times := recurrence.Before(s.Rule, s.Last, shown-1)
 	times = append(times, s.Last)
-	ids, err := outboxstore.Lent(s.Box).RecurringIDs(ctx, &outboxstore.Recurring{Source: s.Source, Name: s.Name}, times)
+	ids, err := outboxstore.Lent(s.Box).Schedules.EventIDs(ctx, &outboxstore.Recurring{Source: s.Source, Name: s.Name}, times)
 	if err != nil {
 		return nil, err
 	}

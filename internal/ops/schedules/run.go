@@ -58,7 +58,7 @@ func (s *Schedule) Run(ctx context.Context, o Order) (id string, repeated bool, 
 
 func (o Order) ascii() Order { return Order{errtext.ASCII(o.By), errtext.ASCII(o.Why), o.Seen} }
 
-func (s *Schedule) runs() outboxstore.Runs { return outboxstore.Lent(s.Box).Runs() }
+func (s *Schedule) runs() *outboxstore.Runs { return outboxstore.Lent(s.Box).Runs }
 
 func (s *Schedule) request(ctx context.Context, o Order) (id string, repeated bool, _ error) {
 	runs, by := s.runs(), outboxstore.Note{By: o.By, Why: o.Why}

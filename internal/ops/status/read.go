@@ -26,12 +26,12 @@ func (f *OutboxFacts) read(ctx context.Context, source OutboxSource) error {
 		return err
 	}
 	if f.Oldest > outboxLimit {
-		if f.Refusals, err = outboxstore.Lent(op).HeldTopics(ctx); err != nil {
+		if f.Refusals, err = outboxstore.Lent(op).Topics.Held(ctx); err != nil {
 			return err
 		}
 	}
 	f.SchedulesErr = f.readSchedules(ctx, op)
-	topics, err := outboxstore.Lent(op).LatestTopics(ctx)
+	topics, err := outboxstore.Lent(op).Topics.Latest(ctx)
 	for _, t := range topics {
 		f.Untimed = f.Untimed || t.Untimed
 		if !slices.Contains(f.Topics, t.Name) {
@@ -47,7 +47,7 @@ func (f *OutboxFacts) readSchedules(ctx context.Context, op *outbox.Operator) (e
 	}
 	tables := outboxstore.Lent(op)
 	_, f.Prefix = tables.Tables()
-	rows, err := tables.AllRecurring(ctx) // only they have the database's time
+	rows, err := tables.Schedules.All(ctx) // only they have the database's time
 	f.Ahead = slices.DeleteFunc(rows, func(r outboxstore.Recurring) bool { return !r.Ahead(r.Now) })
 	return err
 }

@@ -183,7 +183,7 @@ func (c *collector) topics(ctx context.Context, at Tables) (string, []outboxstor
 	if err != nil {
 		return id, nil, err
 	}
-	topics, err := box.LatestTopics(ctx)
+	topics, err := box.Topics.Latest(ctx)
 	return id, topics, err
 }
 

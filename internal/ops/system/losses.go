@@ -93,7 +93,7 @@ func (c *collector) uses(ctx context.Context, topics []string) (all []use) {
 			continue
 		}
 		for _, topic := range topics {
-			published := func() (bool, error) { return store.HasPublished(ctx, topic) }
+			published := func() (bool, error) { return store.Topics.HasPublished(ctx, topic) }
 			all = append(all, use{Subscription: transport.Subscription{Topic: topic}, published: published, stored: func() (swap.Route, error) {
 				d := c.database(ctx, box.Database)
 				plans, err := outboxstore.Routes{SQL: dbpool.NewRunner(d.DB, d.dialect, box.Prefix), In: d.DB}.Plans(ctx)

@@ -31,7 +31,7 @@ func (e Except) query(columns string, ranges Mask) *dialect.Query {
 }
 
 // LastPendingExcept returns the highest number of a pending row in the ranges that e does not name, or zero.
-func (s *Store) LastPendingExcept(ctx context.Context, ranges Mask, e Except) (seq int64, err error) {
+func (s *UnpublishedRows) LastPendingExcept(ctx context.Context, ranges Mask, e Except) (seq int64, err error) {
 	q := e.query(`seq`, ranges)
 	err = s.row(ctx, q.String()+` ORDER BY seq DESC LIMIT 1`, q.Args, &seq)
 	if errors.Is(err, sql.ErrNoRows) {
@@ -40,8 +40,8 @@ func (s *Store) LastPendingExcept(ctx context.Context, ranges Mask, e Except) (s
 	return seq, err
 }
 
-// PendingExcept is like [Store.Pending] from the lowest number, without the rows that e names.
-func (s *Store) PendingExcept(ctx context.Context, ranges Mask, e Except, limit int, yield func(*Row) bool) error {
+// PendingExcept is like [UnpublishedRows.Pending] from the lowest number, without the rows that e names.
+func (s *UnpublishedRows) PendingExcept(ctx context.Context, ranges Mask, e Except, limit int, yield func(*Row) bool) error {
 	q := e.query(columns, ranges)
 	q.Add(` ORDER BY seq LIMIT ?`, limit)
 	_, err := s.read(ctx, yield, q.String(), q.Args...)
@@ -81,7 +81,7 @@ type surveyedKey struct {
 }
 
 // survey counts at most about most rows of each key.
-func (s *Store) survey(ctx context.Context, most int) (v survey, err error) {
+func (s *UnpublishedRows) survey(ctx context.Context, most int) (v survey, err error) {
 	var keys []surveyedKey
 	var k surveyedKey
 	err = s.eachKey(ctx, keyQuery{
@@ -135,16 +135,16 @@ const (
 // OnlyBacklogs reports whether the rows that have waited for longer than d only wait behind their busy keys.
 // It looks at the first pending and the first held row: the row before each one must have been published
 // within d. If published rows are deleted at once, it returns false.
-func (s *Store) OnlyBacklogs(ctx context.Context, d time.Duration) (bool, error) {
+func (s *UnpublishedRows) OnlyBacklogs(ctx context.Context, d time.Duration) (bool, error) {
 	late := time.Now().Add(-d)
-	if _, due, err := s.overdue(ctx); err != nil || !due.IsZero() && due.Before(late) {
+	if _, due, err := s.due.overdue(ctx); err != nil || !due.IsZero() && due.Before(late) {
 		return false, err
 	}
 	v, err := s.survey(ctx, 1)
 	if err != nil || !v.complete || v.failing > 0 {
 		return false, err
 	}
-	firsts, err := collect(ctx, s, func(rows *sql.Rows) (w waiting, err error) {
+	firsts, err := collect(ctx, s.database, func(rows *sql.Rows) (w waiting, err error) {
 		err = rows.Scan(&w.Topic, &w.Key.Key, &w.seq, &w.since)
 		return w, err
 	}, `SELECT topic, partition_key, seq, {until `+heldSince+`}`+inOrder+` ORDER BY seq LIMIT 1`)

@@ -18,13 +18,13 @@ import (
 // decides by the rival's type, key, content type and payload. If x cannot return rows, these are empty.
 type Comparison func(ctx context.Context, x dialect.Execer, r *Row) (rival *Row, err error)
 
-// CompareRecorded is a [Comparison] with the events that are not scheduled. Call it after [Store.Insert].
-func (s *Store) CompareRecorded(ctx context.Context, x dialect.Execer, r *Row) (*Row, error) {
+// CompareRecorded is a [Comparison] with the events that are not scheduled. Call it after [Writer.Insert].
+func (s *Writer) CompareRecorded(ctx context.Context, x dialect.Execer, r *Row) (*Row, error) {
 	return s.compare(ctx, x, `seambus_outbox`, isRival(notErased), r)
 }
 
 // CompareScheduled is a [Comparison] with the scheduled events. Call it only for an id that is scheduled.
-func (s *Store) CompareScheduled(ctx context.Context, x dialect.Execer, r *Row) (*Row, error) {
+func (s *Writer) CompareScheduled(ctx context.Context, x dialect.Execer, r *Row) (*Row, error) {
 	return s.compare(ctx, x, `seambus_outbox_scheduled`, isRival(""), r)
 }
 
@@ -58,7 +58,7 @@ type RowScanner interface {
 
 // compare locks on MySQL, because the snapshot may not show the row. The transaction has that lock
 // already.
-func (s *Store) compare(ctx context.Context, x dialect.Execer, table, where string, r *Row) (*Row, error) {
+func (s *Writer) compare(ctx context.Context, x dialect.Execer, table, where string, r *Row) (*Row, error) {
 	if r.Origin != Chosen {
 		return nil, nil
 	}
@@ -109,10 +109,10 @@ func queryRow(ctx context.Context, x dialect.Execer, query string, args []any, i
 
 const otherEvent = `seambus: another event has the id `
 
-// QueueCompare is [Store.CompareRecorded] for a queue, and calls judge only with a rival. A batch may commit
+// QueueCompare is [Writer.CompareRecorded] for a queue, and calls judge only with a rival. A batch may commit
 // before its owner reads the results. So if the database can see that the rival is another event, the
 // statement itself fails, which ends the transaction. The rival's fields are then empty.
-func (s *Store) QueueCompare(to Queue, r *Row, judge func(rival *Row) error) {
+func (s *Writer) QueueCompare(to Queue, r *Row, judge func(rival *Row) error) {
 	if r.Origin != Chosen {
 		return
 	}

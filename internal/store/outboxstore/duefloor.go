@@ -93,36 +93,36 @@ func (d *dueSearches) count(blocks int64) {
 	}
 }
 
-// searchDue returns the result of [Store.NextDue]. Its query begins with text, which may have other columns.
-func (s *Store) searchDue(ctx context.Context, text string, args []any, into ...any) (time.Time, error) {
+// searchDue returns the result of [DueEvents.Next]. Its query begins with text, which may have other columns.
+func (s *DueEvents) searchDue(ctx context.Context, text string, args []any, into ...any) (time.Time, error) {
 	var due sql.NullInt64
 	var before, after int64
-	next, args := s.due.floor().next(args...)
+	next, args := s.searches.floor().next(args...)
 	err := s.row(ctx, text+counted(scheduledTable, next+` - `+now), args, append(into, &before, &due, &after)...)
-	s.due.count(after - before)
+	s.searches.count(after - before)
 	return inIf(due), err
 }
 
-// DueFloorIsLow reports whether the searches for due events need [Store.RaiseDueFloor]. One costly
+// FloorIsLow reports whether the searches for due events need [DueEvents.RaiseFloor]. One costly
 // search proves nothing, because it removes the index entries that no snapshot needs.
-func (s *Store) DueFloorIsLow() bool {
-	s.due.mu.Lock()
-	defer s.due.mu.Unlock()
-	return s.due.costly > 1
+func (s *DueEvents) FloorIsLow() bool {
+	s.searches.mu.Lock()
+	defer s.searches.mu.Unlock()
+	return s.searches.costly > 1
 }
 
-// RaiseDueFloor lets later searches leave out the events that have gone. It first learns up to which
+// RaiseFloor lets later searches leave out the events that have gone. It first learns up to which
 // number all events are visible, and only then which of them is due first.
-func (s *Store) RaiseDueFloor(ctx context.Context, w *Writers) error {
+func (s *DueEvents) RaiseFloor(ctx context.Context, w *Writers) error {
 	top, epoch, err := s.takeNumber(ctx)
 	if err != nil {
 		return err
 	}
-	f := s.due.floor()
+	f := s.searches.floor()
 	if epoch != f.Epoch || top < f.Seq {
 		f = dueFloor{Floor: Floor{Epoch: epoch}, until: time.Now().Add(FloorFor)}
 	}
-	final, err := s.final(ctx, scheduledTable, w, top, epoch)
+	final, err := s.floors.final(ctx, scheduledTable, w, top, epoch)
 	if err != nil || max(f.Seq, final) == 0 {
 		return err
 	}
@@ -131,7 +131,7 @@ func (s *Store) RaiseDueFloor(ctx context.Context, w *Writers) error {
 		return err
 	}
 	f.Seq = max(f.Seq, final)
-	s.due.setFloor(f)
+	s.searches.setFloor(f)
 	return nil
 }
 
@@ -139,7 +139,7 @@ var errRollBack = errors.New("roll back")
 
 // takeNumber returns a number above those of all scheduled events so far. It inserts a row and rolls
 // back, because the newest events may have gone, and a relay needs no right to read the sequence.
-func (s *Store) takeNumber(ctx context.Context) (seq int64, e Epoch, err error) {
+func (s *DueEvents) takeNumber(ctx context.Context) (seq int64, e Epoch, err error) {
 	err = s.tx(ctx, func(ctx context.Context, tx dialect.Querier) error {
 		return cmp.Or(s.Row(ctx, tx, insertOther+`(DEFAULT, $1, '', '', `+otherValues+`) RETURNING seq, `+epochOf(scheduledTable), rand.Text()).
 			Scan(&seq, &e.Numbers, &e.Operator), errRollBack)

@@ -12,6 +12,9 @@ import (
 	"github.com/seambus/seambus/internal/db/dialect"
 )
 
+// Floors finds the numbers below which a relay need not search.
+type Floors struct{ *database }
+
 // Except for FinalAbove, these statements are for PostgreSQL only. They let a relay prove that no row
 // up to some number is pending, and notice when this proof no longer holds.
 
@@ -58,7 +61,7 @@ func epochOf(table string) string {
 func sequenceOf(table string) string { return `to_regclass('` + table + `_seq_seq')` }
 
 // TopAbove returns the highest sequence number, or floor if no row is above it.
-func (s *Store) TopAbove(ctx context.Context, floor int64) (top int64, e Epoch, err error) {
+func (s *Floors) TopAbove(ctx context.Context, floor int64) (top int64, e Epoch, err error) {
 	err = s.row(ctx, `SELECT coalesce((SELECT max(seq) FROM seambus_outbox WHERE seq > $1), $1), `+epochOf(`seambus_outbox`),
 		[]any{floor}, &top, &e.Numbers, &e.Operator)
 	return top, e, err
@@ -74,13 +77,13 @@ type Writers struct {
 
 // Final returns a number up to which no transaction can add a row to the outbox, or zero. It is the
 // top of this call or of an earlier one with w. The number top must have been taken before the call.
-func (s *Store) Final(ctx context.Context, w *Writers, top int64, e Epoch) (int64, error) {
+func (s *Floors) Final(ctx context.Context, w *Writers, top int64, e Epoch) (int64, error) {
 	return s.final(ctx, `seambus_outbox`, w, top, e)
 }
 
-// FinalAbove is [Store.Final] for the numbers above after, on any server. MySQL shows its locks only to
+// FinalAbove is [Floors.Final] for the numbers above after, on any server. MySQL shows its locks only to
 // privileged users. There a dirty read finds the lowest pending row, whether it is committed or not.
-func (s *Store) FinalAbove(ctx context.Context, w *Writers, after, top int64) (final int64, err error) {
+func (s *Floors) FinalAbove(ctx context.Context, w *Writers, after, top int64) (final int64, err error) {
 	if s.Name() == dialect.Postgres {
 		return s.Final(ctx, w, top, Epoch{})
 	}
@@ -98,8 +101,8 @@ func (s *Store) FinalAbove(ctx context.Context, w *Writers, after, top int64) (f
 // final reads the locks of a table. An INSERT takes its lock before it takes a number, and keeps it
 // until its rows are visible. A prepared transaction may have had any name before. If the sequence
 // has a cache, any session may have an unused number.
-func (s *Store) final(ctx context.Context, table string, w *Writers, top int64, e Epoch) (final int64, err error) {
-	open, err := collect(ctx, s, dbpool.Column[string], `SELECT CASE WHEN pid IS NULL THEN 'unknown' ELSE virtualtransaction END
+func (s *Floors) final(ctx context.Context, table string, w *Writers, top int64, e Epoch) (final int64, err error) {
+	open, err := collect(ctx, s.database, dbpool.Column[string], `SELECT CASE WHEN pid IS NULL THEN 'unknown' ELSE virtualtransaction END
 FROM pg_locks WHERE relation = CAST('`+table+`' AS regclass) AND mode = 'RowExclusiveLock'
   AND database = (SELECT oid FROM pg_database WHERE datname = current_database())
 UNION ALL SELECT 'unknown' FROM pg_sequence WHERE seqcache > 1 AND seqrelid = `+sequenceOf(table))
@@ -128,7 +131,7 @@ func counted(table, expression string) string {
 
 // KeepsOldRows reports whether a read from the lowest number passes many rows that are no longer pending.
 // It searches twice, because the first search removes the index entries that no snapshot needs.
-func (s *Store) KeepsOldRows(ctx context.Context) (bool, error) {
+func (s *Floors) KeepsOldRows(ctx context.Context) (bool, error) {
 	const first = `(SELECT min(seq)` + head + `)`
 	var before, after int64
 	err := s.row(ctx, `SELECT `+first+`, `+counted(`seambus_outbox`, first), nil, new(any), &before, new(any), &after)

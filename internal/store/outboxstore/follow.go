@@ -2,7 +2,6 @@ package outboxstore
 
 import (
 	"context"
-	"database/sql"
 
 	"github.com/seambus/seambus/internal/db/dialect"
 	"github.com/seambus/seambus/internal/store/scan"
@@ -16,8 +15,8 @@ func Lend(s *Store) Lender { return Lender{s} }
 
 func (l Lender) lent() *Store { return l.s }
 
-// Tables returns the database of the outbox, and the prefix of its tables.
-func (s *Store) Tables() (db *sql.DB, prefix string) { return s.db, s.prefix }
+// Lent returns the store of an *outbox.Operator.
+func Lent(of interface{ lent() *Store }) *Store { return of.lent() }
 
 // Follow returns a [Reader] for a caller that remembers how far it has read. It scans no table, so the
 // Reader has no Spans and no Sources.
@@ -27,7 +26,7 @@ func Follow(ctx context.Context, of interface{ lent() *Store }) (*Reader, error)
 	if err != nil {
 		return nil, err
 	}
-	o := &Reader{tables: tables, Plans: s.Plans}
+	o := &Reader{tables: tables, Plans: s.Leases.Plans}
 	return o, o.ReadRetention(ctx)
 }
 

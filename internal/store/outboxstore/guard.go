@@ -56,7 +56,7 @@ func neighbours(name string) (before, after string) {
 }
 
 // guarded runs a statement under a guard, and returns its result.
-func (s *Store) guarded(ctx context.Context, x dialect.Execer, g guard, statement func() (int64, error)) (n int64, err error) {
+func (s *Writer) guarded(ctx context.Context, x dialect.Execer, g guard, statement func() (int64, error)) (n int64, err error) {
 	if s.Name() != dialect.MySQL || s.denied.guards {
 		return statement()
 	}
@@ -77,7 +77,7 @@ func (s *Store) guarded(ctx context.Context, x dialect.Execer, g guard, statemen
 }
 
 // enclosed runs a statement about the id of a row so that it locks no other ids.
-func (s *Store) enclosed(ctx context.Context, x dialect.Execer, r *Row, statement func() (int64, error)) (int64, error) {
+func (s *Writer) enclosed(ctx context.Context, x dialect.Execer, r *Row, statement func() (int64, error)) (int64, error) {
 	if r.Origin != Chosen {
 		return statement()
 	}

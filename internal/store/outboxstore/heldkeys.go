@@ -11,7 +11,7 @@ import (
 	"github.com/seambus/seambus/internal/db/dialect"
 )
 
-// A key may have millions of held rows. So all questions about held rows go through [Store.eachKey], which
+// A key may have millions of held rows. So all questions about held rows go through [UnpublishedRows.eachKey], which
 // reads the first rows of each key and then jumps to the next key.
 
 const (
@@ -50,7 +50,7 @@ FROM (SELECT ` + key + `, ` + q.columns + blocked + ` AND state <= {hidden $4}` 
 GROUP BY ` + key + ` ORDER BY ` + key
 }
 
-// keyRows says which rows of a key [Store.eachKey] has read.
+// keyRows says which rows of a key [UnpublishedRows.eachKey] has read.
 type keyRows struct {
 	Key
 
@@ -61,7 +61,7 @@ type keyRows struct {
 // eachKey calls yield for each key with rows that q selects, until yield returns false. It reads at most one
 // page of a key. Each key makes the later pages one row longer, so that thousands of keys do not need a statement
 // each. yield must not run a statement.
-func (s *Store) eachKey(ctx context.Context, q keyQuery, yield func(keyRows) bool) error {
+func (s *UnpublishedRows) eachKey(ctx context.Context, q keyQuery, yield func(keyRows) bool) error {
 	var k keyRows
 	into := append([]any{&k.Topic, &k.Key.Key, &k.rows}, q.into...)
 	text, from, after := q.text(), Key{Topic: q.topic}, int64(0)
@@ -92,7 +92,7 @@ func (s *Store) eachKey(ctx context.Context, q keyQuery, yield func(keyRows) boo
 
 // behind returns the position in the index that follows all rows of a key. Only PostgreSQL can jump to a
 // number. The others sort keys by their bytes, so the next possible key is one zero byte longer.
-func (s *Store) behind(k Key) (from Key, after int64) {
+func (s *UnpublishedRows) behind(k Key) (from Key, after int64) {
 	if s.Name() == dialect.Postgres {
 		return k, math.MaxInt64
 	}
@@ -111,7 +111,7 @@ type BlockedKey struct {
 // Blocked returns the first waiting row of every key in the ranges. If failed is true, failed rows with a
 // key count as waiting. Rows without a key do not block each other, and belong to all ranges. For them it
 // returns one entry for each topic that may have held ones, and this entry is due.
-func (s *Store) Blocked(ctx context.Context, ranges Mask, failed bool) (keys []BlockedKey, err error) {
+func (s *UnpublishedRows) Blocked(ctx context.Context, ranges Mask, failed bool) (keys []BlockedKey, err error) {
 	if ranges == 0 {
 		return nil, nil
 	}
@@ -147,7 +147,7 @@ func (s *Store) Blocked(ctx context.Context, ranges Mask, failed bool) (keys []B
 // the query reads the first hundred, because they are nearly in the order of their times. A replayed
 // row is among these, unless a hundred older ones wait before it. The same goes for the held rows of
 // each key.
-func (s *Store) Oldest(ctx context.Context) (time.Time, error) {
+func (s *UnpublishedRows) Oldest(ctx context.Context) (time.Time, error) {
 	var since sql.NullInt64
 	var anyBlocked int
 	err := s.row(ctx, `SELECT {until min(t)}, (SELECT count(*) FROM (SELECT 1 AS one`+blocked+` LIMIT 1) AS held) FROM (
@@ -158,13 +158,13 @@ func (s *Store) Oldest(ctx context.Context) (time.Time, error) {
 		q := keyQuery{columns: heldSince + ` AS t`, sums: `{until min(t)}`, into: []any{&since}}
 		err = s.earliest(ctx, q, func() { oldest = older(oldest, inIf(since)) })
 	}
-	_, due, dueErr := s.overdue(ctx)
+	_, due, dueErr := s.due.overdue(ctx)
 	return older(oldest, due), errors.Join(err, dueErr)
 }
 
-// OldestOf is like [Store.Oldest] for the pending and held rows of a topic, and returns when the row was
+// OldestOf is like [UnpublishedRows.Oldest] for the pending and held rows of a topic, and returns when the row was
 // recorded. It reads the pending rows first, so it does not miss a row that a relay holds meanwhile.
-func (s *Store) OldestOf(ctx context.Context, topic string) (time.Time, error) {
+func (s *UnpublishedRows) OldestOf(ctx context.Context, topic string) (time.Time, error) {
 	var created sql.NullInt64
 	var anyBlocked int
 	err := s.row(ctx, `SELECT {micros min(t)}, (SELECT count(*) FROM (SELECT 1 AS one`+blocked+` LIMIT 1) AS held)
@@ -179,7 +179,7 @@ FROM (SELECT nullif(created_at, {none}) AS t`+inOrder+` AND topic = $1 ORDER BY 
 
 // earliest calls found for the earliest time of each key. After a topic's outage each order may have a held
 // key. One statement for all rows is then several times faster than an answer for each key.
-func (s *Store) earliest(ctx context.Context, q keyQuery, found func()) error {
+func (s *UnpublishedRows) earliest(ctx context.Context, q keyQuery, found func()) error {
 	keys := 0
 	err := s.eachKey(ctx, q, func(keyRows) bool { found(); keys++; return keys <= surveyedKeys })
 	if err != nil || keys <= surveyedKeys {

@@ -30,12 +30,12 @@ func TestQuestionsAboutHeldRowsReadNoMoreOfALargerBacklog(t *testing.T) {
 		db, o := newOutbox(t, d)
 		db.SetMaxOpenConns(1)
 		tasks := map[string]func() error{
-			"the blocked keys":      func() error { _, err := o.Blocked(ctx, -1, true); return err },
-			"the age":               func() error { _, err := o.Oldest(ctx); return err },
-			"the age of the topic":  func() error { _, err := o.OldestOf(ctx, "t"); return err },
-			"the age of another":    func() error { _, err := o.OldestOf(ctx, "s"); return err },
-			"the bounded count":     func() error { _, err := o.Depth(ctx, 100); return err },
-			"the cause of the wait": func() error { _, err := o.OnlyBacklogs(ctx, time.Minute); return err },
+			"the blocked keys":      func() error { _, err := o.Unpublished.Blocked(ctx, -1, true); return err },
+			"the age":               func() error { _, err := o.Unpublished.Oldest(ctx); return err },
+			"the age of the topic":  func() error { _, err := o.Unpublished.OldestOf(ctx, "t"); return err },
+			"the age of another":    func() error { _, err := o.Unpublished.OldestOf(ctx, "s"); return err },
+			"the bounded count":     func() error { _, err := o.Unpublished.Depth(ctx, 100); return err },
+			"the cause of the wait": func() error { _, err := o.Unpublished.OnlyBacklogs(ctx, time.Minute); return err },
 		}
 		grow := func(rows int) {
 			for _, key := range []string{"", "a", "b"} {
@@ -68,9 +68,9 @@ SELECT concat('e', n), 't', 'x', concat('k', n), '', 1, 1, {ago $1}{mysql , CONC
 		addRows(t, d, db, store.Key{Topic: "u", Key: "last"}, 1, 1, store.Held, 3*time.Hour)
 		var fetched atomic.Int64
 		o := open(t, d.Hooked(t, dialecttest.Hooks{Row: func([]driver.Value) { fetched.Add(1) }}))
-		ofAll, err := o.Oldest(t.Context())
+		ofAll, err := o.Unpublished.Oldest(t.Context())
 		check(t, err)
-		ofTopic, err := o.OldestOf(t.Context(), "t")
+		ofTopic, err := o.Unpublished.OldestOf(t.Context(), "t")
 		check(t, err)
 		if ofTopic.Before(ofAll.Add(90*time.Minute)) || ofTopic.After(ofAll.Add(150*time.Minute)) {
 			t.Errorf("the oldest row is from %v, and that of the topic from %v, want two hours between them", ofAll, ofTopic)
@@ -94,9 +94,9 @@ func TestAReadOfHeldRowsDoesNotPassThoseOfAnotherKey(t *testing.T) {
 		}
 		d.Analyze(t, db)
 		first := func(*store.Row) bool { return false }
-		d.WantFewReads(t, db, "a key", rows/2, func() error { return o.Waiting(ctx, "t", "a", 0, true, first) })
-		d.WantFewReads(t, db, "no key", rows/2, func() error { return o.Keyless(ctx, "t", 0, 1<<40, time.Now(), -1, first) })
-		d.WantFewReads(t, db, "a span", rows/2, func() error { _, err := o.KeylessSpan(ctx, "t", 0, 200, time.Now(), -1); return err })
+		d.WantFewReads(t, db, "a key", rows/2, func() error { return o.Unpublished.Waiting(ctx, "t", "a", 0, true, first) })
+		d.WantFewReads(t, db, "no key", rows/2, func() error { return o.Unpublished.Keyless(ctx, "t", 0, 1<<40, time.Now(), -1, first) })
+		d.WantFewReads(t, db, "a span", rows/2, func() error { _, err := o.Unpublished.KeylessSpan(ctx, "t", 0, 200, time.Now(), -1); return err })
 	})
 }
 
@@ -119,10 +119,13 @@ SELECT concat('`+key+`', n), '`+key+`', 'x', '`+key+`', '', 1 FROM `+dialecttest
 		d.Analyze(t, db)
 		all := func(*store.Row) bool { return true }
 		for name, task := range map[string]func() error{
-			"the rows":           func() error { return o.Pending(ctx, store.Floor{}, first-10, -1, 100, all) },
-			"the numbers":        func() error { _, err := o.PendingNumbers(ctx, store.Floor{}, first-10, 1<<40, -1, 100); return err },
-			"a read ahead":       func() error { return o.PendingExcept(ctx, -1, store.Except{Topic: "a"}, 100, all) },
-			"the age of a topic": func() error { _, err := o.OldestOf(ctx, "b"); return err },
+			"the rows": func() error { return o.Unpublished.Pending(ctx, store.Floor{}, first-10, -1, 100, all) },
+			"the numbers": func() error {
+				_, err := o.Unpublished.PendingNumbers(ctx, store.Floor{}, first-10, 1<<40, -1, 100)
+				return err
+			},
+			"a read ahead":       func() error { return o.Unpublished.PendingExcept(ctx, -1, store.Except{Topic: "a"}, 100, all) },
+			"the age of a topic": func() error { _, err := o.Unpublished.OldestOf(ctx, "b"); return err },
 		} {
 			d.WantFewReads(t, db, name, held-1, task)
 		}
@@ -163,7 +166,7 @@ func TestBlockedFindsTheFirstRowOfEachKey(t *testing.T) {
 		}
 		want := func(ranges store.Mask, failed bool, want map[store.Key]store.BlockedKey) {
 			t.Helper()
-			found, err := o.Blocked(ctx, ranges, failed)
+			found, err := o.Unpublished.Blocked(ctx, ranges, failed)
 			check(t, err)
 			got := map[store.Key]store.BlockedKey{}
 			for _, b := range found {
@@ -180,11 +183,11 @@ func TestBlockedFindsTheFirstRowOfEachKey(t *testing.T) {
 		for topic, k := range oldest {
 			var created int64
 			check(t, o.Row(ctx, db, `SELECT {micros created_at} FROM seambus_outbox WHERE seq = $1`, held[k].Seq).Scan(&created))
-			if since, err := o.OldestOf(ctx, topic); err != nil || since.UnixMicro() != created {
+			if since, err := o.Unpublished.OldestOf(ctx, topic); err != nil || since.UnixMicro() != created {
 				t.Errorf("the oldest row of %s is from %v, %v; want %v", topic, since, err, time.UnixMicro(created))
 			}
 		}
-		if since, err := o.OldestOf(ctx, "t."); err != nil || !since.IsZero() {
+		if since, err := o.Unpublished.OldestOf(ctx, "t."); err != nil || !since.IsZero() {
 			t.Errorf("the oldest row of an empty topic is from %v, %v", since, err)
 		}
 	})

@@ -5,9 +5,7 @@ import (
 	"crypto/rand"
 	"crypto/sha256"
 	"encoding/binary"
-	"time"
 
-	"github.com/seambus/seambus/internal/db/dbpool"
 	"github.com/seambus/seambus/internal/db/dialect"
 )
 
@@ -32,7 +30,7 @@ func negativeSeq(name string) int64 {
 //
 // The row stays after the commit. So on PostgreSQL a transaction with an older snapshot gets a
 // serialization failure. On MySQL, transactions would deadlock if the row went away while they wait.
-func (s *Store) lock(ctx context.Context, x dialect.Execer, kind, topic, name string) error {
+func (s *Writer) lock(ctx context.Context, x dialect.Execer, kind, topic, name string) error {
 	const insert = insertOther + `($1, $2, '', '', ` + otherValues + `) ON CONFLICT (seq) DO `
 	if !s.Shared() || s.denied.locks { // SQLite has one writer at a time
 		return nil
@@ -50,21 +48,4 @@ func (s *Store) lock(ctx context.Context, x dialect.Execer, kind, topic, name st
 			return err
 		}
 	}
-}
-
-// SweepLocks deletes at most limit rows of locks that were not used for a time, and returns their
-// number. It skips locks that a transaction holds.
-func (s *Store) SweepLocks(ctx context.Context, unused time.Duration, limit int) (n int64, err error) {
-	if !s.Shared() {
-		return 0, nil
-	}
-	err = s.tx(ctx, func(ctx context.Context, tx dialect.Querier) error {
-		seqs, err := dbpool.Collect(ctx, s.Runner, tx, dbpool.Column[int64], `SELECT seq FROM seambus_outbox_scheduled {index seambus_outbox_scheduled_due}
-WHERE due_at > `+never+` AND due_at < `+never+` + `+now+` - $1 AND seq < 0 ORDER BY due_at LIMIT $2 FOR UPDATE SKIP LOCKED`, unused.Microseconds(), limit)
-		if err == nil && seqs != nil {
-			n, err = s.Exec(ctx, tx, s.deleteText(`seambus_outbox_scheduled`, `$1`), dialect.List(seqs))
-		}
-		return err
-	})
-	return n, err
 }

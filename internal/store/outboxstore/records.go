@@ -8,7 +8,7 @@ import (
 
 // ByID returns the rows with these event ids, without their payloads. If the state is [Scheduled], it
 // returns the scheduled events, and otherwise the other rows.
-func (s *Store) ByID(ctx context.Context, state State, ids []string) ([]Detail, error) {
+func (s *Operations) ByID(ctx context.Context, state State, ids []string) ([]Detail, error) {
 	q := new(dialect.Query)
 	table := tableOf(state.String())
 	// Without the hint, MariaDB may read the whole table.
@@ -18,18 +18,9 @@ func (s *Store) ByID(ctx context.Context, state State, ids []string) ([]Detail, 
 	return s.details(ctx, q)
 }
 
-// AuditOf returns the audit entries of the events with these ids, newest first.
-func (s *Store) AuditOf(ctx context.Context, ids []string) ([]Note, error) {
-	q := new(dialect.Query)
-	q.Add(` WHERE `)
-	q.In(`event_id`, ids)
-	q.Add(` ORDER BY seq DESC`)
-	return s.notes(ctx, q.String(), q.Args...)
-}
-
-// ListCausedBy is like [Store.List], and selects only the rows that handlers of the events with these
+// ListCausedBy is like [Operations.List], and selects only the rows that handlers of the events with these
 // ids have recorded.
-func (s *Store) ListCausedBy(ctx context.Context, f Filter, ids []string) ([]Detail, error) {
+func (s *Operations) ListCausedBy(ctx context.Context, f Filter, ids []string) ([]Detail, error) {
 	q := f.query(detailColumns(f.State, f.Payload), states[f.State])
 	for i, id := range ids {
 		if i == 0 {

@@ -14,6 +14,14 @@ import (
 	"github.com/seambus/seambus/internal/events/recurrence"
 )
 
+// Schedules stores how far each recurring event has come.
+type Schedules struct {
+	*database
+
+	unpublished *UnpublishedRows
+	operations  *Operations
+}
+
 // Recurring is the row of a schedule.
 type Recurring struct {
 	recurrence.State
@@ -28,8 +36,8 @@ func (r *Recurring) EventID(due time.Time, digest []byte) string {
 	return event.DeriveID("schedule", r.Source, r.Name, due.UTC().Format(time.RFC3339), string(digest))
 }
 
-// Recurring returns the row of a schedule. Its state is zero if the table has none.
-func (s *Store) Recurring(ctx context.Context, source, name string) (Recurring, error) {
+// Find returns the row of a schedule. Its state is zero if the table has none.
+func (s *Schedules) Find(ctx context.Context, source, name string) (Recurring, error) {
 	r := Recurring{Source: source, Name: name}
 	var micros int64
 	err := s.row(ctx, `SELECT `+now+`, coalesce(max(rule), ''), coalesce(max(done_at), 0), coalesce(max(last_at), 0), coalesce(max(next_at), 0)
@@ -38,12 +46,12 @@ FROM seambus_outbox_recurring WHERE source = $1 AND name = $2`, []any{source, na
 	return r, err
 }
 
-// AllRecurring returns the rows of all schedules. It needs no right on their table if that was never created.
-func (s *Store) AllRecurring(ctx context.Context) ([]Recurring, error) {
+// All returns the rows of all schedules. It needs no right on their table if that was never created.
+func (s *Schedules) All(ctx context.Context) ([]Recurring, error) {
 	if version, err := dbschema.Of(s.Dialect).Applied(ctx, s.db, dialect.SetRecurring, s.prefix); err != nil || version == 0 {
 		return nil, err
 	}
-	all, err := collect(ctx, s, scanRecurring, recurringRows+` ORDER BY source, name`)
+	all, err := collect(ctx, s.database, scanRecurring, recurringRows+` ORDER BY source, name`)
 	return slices.DeleteFunc(all, func(r Recurring) bool { return strings.HasSuffix(r.Name, runSuffix) }), err
 }
 
@@ -61,21 +69,21 @@ const rowsAfterDue = 2000
 
 // LastDigest returns the [eventid.Digest] of a schedule's latest event. It returns nil if that event is
 // not among the first rows after its due time.
-func (s *Store) LastDigest(ctx context.Context, r *Recurring) ([]byte, error) {
+func (s *Schedules) LastDigest(ctx context.Context, r *Recurring) ([]byte, error) {
 	if r.Last == 0 {
 		return nil, nil
 	}
 	return s.digestAt(ctx, r, time.Unix(r.Last, 0))
 }
 
-// RecurringIDs returns for each due time the id of its event in the outbox, or "" if it finds none.
-func (s *Store) RecurringIDs(ctx context.Context, r *Recurring, times []time.Time) ([]string, error) {
+// EventIDs returns for each due time the id of its event in the outbox, or "" if it finds none.
+func (s *Schedules) EventIDs(ctx context.Context, r *Recurring, times []time.Time) ([]string, error) {
 	ids := make([]string, len(times))
 	var digest []byte // most schedules always have the same, which saves the search
 	for i, due := range slices.Backward(times) {
 		at := due.UTC().Format(time.RFC3339)
 		withoutDigest := event.DeriveID("schedule", r.Source, r.Name, at) // a stored event may have this id
-		rows, err := s.ByID(ctx, Published, []string{r.EventID(due, digest), withoutDigest})
+		rows, err := s.operations.ByID(ctx, Published, []string{r.EventID(due, digest), withoutDigest})
 		if err != nil {
 			return nil, err
 		}
@@ -94,15 +102,15 @@ func (s *Store) RecurringIDs(ctx context.Context, r *Recurring, times []time.Tim
 	return ids, nil
 }
 
-func (s *Store) digestAt(ctx context.Context, r *Recurring, due time.Time) ([]byte, error) {
-	high, err := s.Top(ctx)
+func (s *Schedules) digestAt(ctx context.Context, r *Recurring, due time.Time) ([]byte, error) {
+	high, err := s.unpublished.Top(ctx)
 	if err != nil {
 		return nil, err
 	}
 	var low int64
 	for high-low > 1 { // a binary search, because the time of recording has no index
 		middle := (low + high) / 2
-		next, err := s.List(ctx, Filter{After: middle - 1, Limit: 1})
+		next, err := s.operations.List(ctx, Filter{After: middle - 1, Limit: 1})
 		if err != nil {
 			return nil, err
 		}
@@ -112,7 +120,7 @@ func (s *Store) digestAt(ctx context.Context, r *Recurring, due time.Time) ([]by
 			high = middle
 		}
 	}
-	rows, err := s.List(ctx, Filter{After: low, Limit: rowsAfterDue})
+	rows, err := s.operations.List(ctx, Filter{After: low, Limit: rowsAfterDue})
 	for i := range rows {
 		if digest := eventid.Digest(rows[i].Topic, rows[i].Type, rows[i].Key); rows[i].ID == r.EventID(due, digest) {
 			return digest, err
@@ -121,9 +129,9 @@ func (s *Store) digestAt(ctx context.Context, r *Recurring, due time.Time) ([]by
 	return nil, err
 }
 
-// ChangeRecurring gives a row another state, and calls record in the same transaction. It does neither, and
+// Change gives a row another state, and calls record in the same transaction. It does neither, and
 // returns false, if the row has changed since it was read.
-func (s *Store) ChangeRecurring(ctx context.Context, read *Recurring, to recurrence.State, record func(context.Context, dialect.Querier) error) (won bool, _ error) {
+func (s *Schedules) Change(ctx context.Context, read *Recurring, to recurrence.State, record func(context.Context, dialect.Querier) error) (won bool, _ error) {
 	text := `INSERT INTO seambus_outbox_recurring (source, name, rule, done_at, last_at, next_at) VALUES ($1, $2, $3, $4, $5, $6)
 ON CONFLICT (source, name) DO NOTHING`
 	args := []any{read.Source, read.Name, to.Rule, to.Done, to.Last, to.Next}

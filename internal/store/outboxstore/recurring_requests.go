@@ -63,23 +63,22 @@ func (r *Run) EventID() string {
 func (r *Run) chosen() string { return fmt.Sprintf("schedule %+q of %+q", r.Name, r.Source) }
 
 // Runs reads and changes the requests of an outbox.
-type Runs struct{ s *Store }
+type Runs struct {
+	*database
 
-// Lent returns the store of an *outbox.Operator.
-func Lent(of interface{ lent() *Store }) *Store { return of.lent() }
-
-// Runs returns the requests.
-func (s *Store) Runs() Runs { return Runs{s} }
+	schedules *Schedules
+	audit     *AuditLog
+}
 
 // Latest returns the latest request of a schedule.
-func (q Runs) Latest(ctx context.Context, source, name string) (Run, error) {
-	row, err := q.s.Recurring(ctx, source, name+runSuffix)
+func (q *Runs) Latest(ctx context.Context, source, name string) (Run, error) {
+	row, err := q.schedules.Find(ctx, source, name+runSuffix)
 	return runOf(row), err
 }
 
 // Open returns the requests of a source that have no event. Some may have expired.
-func (q Runs) Open(ctx context.Context, source string) ([]Run, error) {
-	return collect(ctx, q.s, func(rows *sql.Rows) (Run, error) {
+func (q *Runs) Open(ctx context.Context, source string) ([]Run, error) {
+	return collect(ctx, q.database, func(rows *sql.Rows) (Run, error) {
 		row, err := scanRecurring(rows)
 		return runOf(row), err
 	}, recurringRows+` WHERE source = $1 AND rule = $2`, source, runRequested)
@@ -87,33 +86,33 @@ func (q Runs) Open(ctx context.Context, source string) ([]Run, error) {
 
 // Request stores the request that follows latest, with an audit entry. It does neither, and returns false,
 // if latest has changed since it was read.
-func (q Runs) Request(ctx context.Context, latest *Run, by Note) (_ Run, won bool, err error) {
+func (q *Runs) Request(ctx context.Context, latest *Run, by Note) (_ Run, won bool, err error) {
 	row := latest.row
 	row.State = recurrence.State{Rule: runRequested, Done: max(row.Now.UnixMicro(), row.Done+1)}
 	next := runOf(row)
 	by.Action, by.Chosen, by.ID, by.Rows = runAction, next.chosen(), next.EventID(), 1
-	won, err = q.s.ChangeRecurring(ctx, &latest.row, row.State, func(ctx context.Context, tx dialect.Querier) error {
-		return q.s.note(ctx, tx, by)
+	won, err = q.schedules.Change(ctx, &latest.row, row.State, func(ctx context.Context, tx dialect.Querier) error {
+		return q.audit.note(ctx, tx, by)
 	})
 	return next, won, err
 }
 
 // Join writes the audit entry of an operator who gets the event of an earlier request. It counts no row.
-func (q Runs) Join(ctx context.Context, r *Run, by Note) error {
+func (q *Runs) Join(ctx context.Context, r *Run, by Note) error {
 	by.Action, by.Chosen, by.ID, by.Rows = runAction, r.chosen(), r.EventID(), 0
-	return q.s.note(ctx, q.s.db, by)
+	return q.audit.note(ctx, q.db, by)
 }
 
 // Notes returns the latest audit entries about requests for the schedule of r, newest first.
-func (q Runs) Notes(ctx context.Context, r *Run, limit int) ([]Note, error) {
+func (q *Runs) Notes(ctx context.Context, r *Run, limit int) ([]Note, error) {
 	if r.At.IsZero() {
 		return nil, nil
 	}
-	return q.s.notes(ctx, ` WHERE action = $1 AND chosen = $2 ORDER BY seq DESC LIMIT $3`, runAction, r.chosen(), limit)
+	return q.audit.notes(ctx, ` WHERE action = $1 AND chosen = $2 ORDER BY seq DESC LIMIT $3`, runAction, r.chosen(), limit)
 }
 
 // Finish marks a request as recorded, and calls record in the same transaction. It does neither, and
 // returns false, if the request has changed since it was read.
-func (q Runs) Finish(ctx context.Context, r *Run, record func(context.Context, dialect.Querier) error) (won bool, _ error) {
-	return q.s.ChangeRecurring(ctx, &r.row, recurrence.State{Rule: runRecorded, Done: r.row.Done}, record)
+func (q *Runs) Finish(ctx context.Context, r *Run, record func(context.Context, dialect.Querier) error) (won bool, _ error) {
+	return q.schedules.Change(ctx, &r.row, recurrence.State{Rule: runRecorded, Done: r.row.Done}, record)
 }

@@ -13,7 +13,7 @@ type denied struct{ readOutbox, readScheduled, skip, guards, locks bool }
 
 // probeRights asks in advance, because on PostgreSQL an error ends the caller's transaction. It changes
 // nothing.
-func (s *Store) probeRights(ctx context.Context) (d denied) {
+func (s *Writer) probeRights(ctx context.Context) (d denied) {
 	if !s.Shared() {
 		return d
 	}

@@ -39,7 +39,7 @@ func (r Routes) Plans(ctx context.Context) (map[string]swap.Plan, error) {
 }
 
 // Plans is [Routes.Plans] outside a transaction.
-func (s *Store) Plans(ctx context.Context) (map[string]swap.Plan, error) {
+func (s *Leases) Plans(ctx context.Context) (map[string]swap.Plan, error) {
 	return Routes{SQL: s.bounded, In: s.db}.Plans(ctx)
 }
 

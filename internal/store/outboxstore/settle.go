@@ -11,6 +11,9 @@ import (
 	"github.com/seambus/seambus/internal/db/dialect"
 )
 
+// Marks stores what a relay has done with its rows.
+type Marks struct{ *database }
+
 const (
 	attempted = `attempts = attempts + CASE WHEN attempts < 1000000000 THEN 1 ELSE 0 END, last_attempt_at = {now}`
 	block     = `{mysql , blocked_key = CONCAT(topic, 0x00, partition_key)}`
@@ -31,7 +34,7 @@ WHERE seq {in $2} {noscan seq} AND state IN (0, 1)` + leased
 // The argument fence of fn is the parameter $1 of the condition leased. On a server, fenced does
 // not call fn if no range is held under token, or if another server answers than the one of the
 // [Claim]. That one may have given the same numbers to other rows. A server of zero allows all.
-func (s *Store) fenced(ctx context.Context, token, server int64, fn func(ctx context.Context, tx dialect.Querier, fence int64) error) error {
+func (s *Marks) fenced(ctx context.Context, token, server int64, fn func(ctx context.Context, tx dialect.Querier, fence int64) error) error {
 	return s.leasing.Short(ctx, func(ctx context.Context, tx dialect.Querier) error {
 		if !s.Shared() { // SQLite has one writer at a time, so each statement checks the token itself
 			return fn(ctx, tx, token)
@@ -50,7 +53,7 @@ WHERE token = $1 AND owner <> '' AND $2 IN (0, `+dialect.ServerID+`) ORDER BY ra
 }
 
 // change runs a statement on rows that were read under a token.
-func (s *Store) change(ctx context.Context, token, server int64, text string, seqs []int64) (n int64, err error) {
+func (s *Marks) change(ctx context.Context, token, server int64, text string, seqs []int64) (n int64, err error) {
 	if !s.Shared() {
 		return s.Exec(ctx, s.db, text, token, dialect.List(seqs))
 	}
@@ -63,7 +66,7 @@ func (s *Store) change(ctx context.Context, token, server int64, text string, se
 
 // Adopt fills in the columns that other programs leave empty: shard, source and, on SQLite, the
 // time.
-func (s *Store) Adopt(ctx context.Context, rows []*Row) error {
+func (s *Marks) Adopt(ctx context.Context, rows []*Row) error {
 	return s.tx(ctx, func(ctx context.Context, tx dialect.Querier) error {
 		for _, r := range rows {
 			_, err := s.Exec(ctx, tx, `UPDATE seambus_outbox SET shard = $1, source = $2{sqlite , created_at = min(coalesce(nullif(created_at, 0), $0), $0)}
@@ -79,7 +82,7 @@ WHERE seq = $3 AND shard < 0 {all}`, r.Shard, r.Source, r.Seq)
 // Mark marks rows as published, and returns the number of changed rows. If remove is true, it
 // deletes them instead. On SQLite it then keeps the newest row, because SQLite would use its number
 // again.
-func (s *Store) Mark(ctx context.Context, token, server int64, seqs []int64, remove bool) (n int64, err error) {
+func (s *Marks) Mark(ctx context.Context, token, server int64, seqs []int64, remove bool) (n int64, err error) {
 	switch {
 	case !remove:
 		return s.markWith(ctx, token, server, markText, seqs)
@@ -95,15 +98,15 @@ func (s *Store) Mark(ctx context.Context, token, server int64, seqs []int64, rem
 	return n, err
 }
 
-// lockedRanges is what [Store.fenced] reads and locks, as a subquery for PostgreSQL.
+// lockedRanges is what [Marks.fenced] reads and locks, as a subquery for PostgreSQL.
 const lockedRanges = `(SELECT sum(1 << range_id) FROM (SELECT range_id FROM seambus_outbox_leases
   WHERE token = $1 AND owner <> '' AND $3 IN (0, ` + dialect.ServerID + `) ORDER BY range_id FOR SHARE) AS held)`
 
-// markWith is [Store.change] in one round trip instead of four, on PostgreSQL. A statement that
+// markWith is [Marks.change] in one round trip instead of four, on PostgreSQL. A statement that
 // commits by itself may reach the server long after its caller has given up. It must not mark a row
 // that an operator has replayed meanwhile, so replayed rows are marked in a transaction. So are all rows
 // if the database has a raised isolation level, at which the statement could fail users' transactions.
-func (s *Store) markWith(ctx context.Context, token, server int64, text string, seqs []int64) (n int64, err error) {
+func (s *Marks) markWith(ctx context.Context, token, server int64, text string, seqs []int64) (n int64, err error) {
 	if s.Name() == dialect.Postgres {
 		alone := strings.Replace(text, `{server $1}`, lockedRanges, 1) +
 			` AND generation = 0 AND current_setting('transaction_isolation') = 'read committed'`
@@ -119,20 +122,8 @@ func (s *Store) markWith(ctx context.Context, token, server int64, text string, 
 	return n + more, err
 }
 
-// deleteText returns a statement that deletes the rows whose numbers are in the parameter list. Other
-// conditions may follow. For a DELETE, MySQL may read all rows of a small table, and would wait for
-// those that other transactions have locked. So the statement joins the table with the numbers.
-// MariaDB refuses that if sql_safe_updates is on.
-func (s *Store) deleteText(table, list string) string {
-	if s.Name() != dialect.MySQL {
-		return `DELETE FROM ` + table + ` WHERE seq {in ` + list + `} {noscan seq}`
-	}
-	return `/*M! SET STATEMENT sql_safe_updates = 0 FOR */ DELETE t FROM {list ` + list + `}
-STRAIGHT_JOIN ` + table + ` t {index PRIMARY} WHERE t.seq = wanted.n`
-}
-
 // Hold changes pending rows to held.
-func (s *Store) Hold(ctx context.Context, token, server int64, seqs []int64) error {
+func (s *Marks) Hold(ctx context.Context, token, server int64, seqs []int64) error {
 	_, err := s.change(ctx, token, server, `UPDATE seambus_outbox `+byNumber+` SET state = 1`+block+` WHERE seq {in $2} AND state = 0`+leased, seqs)
 	return err
 }
@@ -147,7 +138,7 @@ type Failure struct {
 }
 
 // Fail stores failed attempts.
-func (s *Store) Fail(ctx context.Context, token, server int64, failures []Failure) error {
+func (s *Marks) Fail(ctx context.Context, token, server int64, failures []Failure) error {
 	failures = slices.SortedFunc(slices.Values(failures), func(a, b Failure) int { return int(a.Seq - b.Seq) }) // a fixed order prevents deadlocks
 	return s.fenced(ctx, token, server, func(ctx context.Context, tx dialect.Querier, fence int64) error {
 		for _, f := range failures {

@@ -6,8 +6,12 @@ import (
 	"errors"
 	"time"
 
+	"github.com/seambus/seambus/internal/db/dbpool"
 	"github.com/seambus/seambus/internal/db/dialect"
 )
+
+// Sweeper deletes old rows, and stores the retentions that decide which rows are old.
+type Sweeper struct{ *database }
 
 // notNewest excludes the newest row on SQLite, because SQLite would use its number again.
 const notNewest = `{sqlite  AND seq < (SELECT max(seq) FROM seambus_outbox)}`
@@ -25,7 +29,7 @@ type Swept struct {
 // discarded before a time. It reads first, and writes only if there is something to delete: most
 // batches have nothing. The DELETE checks the conditions again. Sweep does nothing while another
 // sweep runs.
-func (s *Store) Sweep(ctx context.Context, after int64, before time.Time, limit int) (w Swept, err error) {
+func (s *Sweeper) Sweep(ctx context.Context, after int64, before time.Time, limit int) (w Swept, err error) {
 	var count, old int64
 	var young sql.NullInt64
 	age := max(time.Since(before), 0).Microseconds()
@@ -53,4 +57,21 @@ WHERE seq > $1 AND seq <= $2 AND state + 0 >= 3 AND published_at < {ago $3}`+not
 		return err
 	})
 	return w, err
+}
+
+// SweepLocks deletes at most limit rows of locks that were not used for a time, and returns their
+// number. It skips locks that a transaction holds.
+func (s *Sweeper) SweepLocks(ctx context.Context, unused time.Duration, limit int) (n int64, err error) {
+	if !s.Shared() {
+		return 0, nil
+	}
+	err = s.tx(ctx, func(ctx context.Context, tx dialect.Querier) error {
+		seqs, err := dbpool.Collect(ctx, s.Runner, tx, dbpool.Column[int64], `SELECT seq FROM seambus_outbox_scheduled {index seambus_outbox_scheduled_due}
+WHERE due_at > `+never+` AND due_at < `+never+` + `+now+` - $1 AND seq < 0 ORDER BY due_at LIMIT $2 FOR UPDATE SKIP LOCKED`, unused.Microseconds(), limit)
+		if err == nil && seqs != nil {
+			n, err = s.Exec(ctx, tx, s.deleteText(`seambus_outbox_scheduled`, `$1`), dialect.List(seqs))
+		}
+		return err
+	})
+	return n, err
 }

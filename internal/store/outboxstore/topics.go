@@ -5,7 +5,10 @@ import (
 	"database/sql"
 )
 
-// topicRows is how many of the latest rows [Store.LatestTopics] reads. No index has the topics.
+// Topics tells which topics an outbox has. It only reads.
+type Topics struct{ *database }
+
+// topicRows is how many of the latest rows [Topics.Latest] reads. No index has the topics.
 const topicRows = 1000
 
 // Topic describes the latest rows of one topic.
@@ -17,10 +20,10 @@ type Topic struct {
 	Untimed bool
 }
 
-// LatestTopics returns the topics of the latest rows, sorted by name. A configuration does not name the
+// Latest returns the topics of the latest rows, sorted by name. A configuration does not name the
 // topics to which its program publishes, so the commands learn them here.
-func (s *Store) LatestTopics(ctx context.Context) ([]Topic, error) {
-	return collect(ctx, s, func(rows *sql.Rows) (t Topic, err error) {
+func (s *Topics) Latest(ctx context.Context) ([]Topic, error) {
+	return collect(ctx, s.database, func(rows *sql.Rows) (t Topic, err error) {
 		err = rows.Scan(&t.Name, &t.Waits, &t.Untimed)
 		return t, err
 	}, `SELECT topic, count(CASE WHEN state < 3 THEN 1 END) > 0,
@@ -29,10 +32,10 @@ FROM (SELECT topic, state, {micros created_at} AS recorded FROM seambus_outbox O
 GROUP BY topic ORDER BY topic`, topicRows)
 }
 
-// HeldTopics returns the error of a held row for each topic. It may leave out topics if many rows are held.
-func (s *Store) HeldTopics(ctx context.Context) (map[string]string, error) {
+// Held returns the error of a held row for each topic. It may leave out topics if many rows are held.
+func (s *Topics) Held(ctx context.Context) (map[string]string, error) {
 	held := make(map[string]string)
-	_, err := collect(ctx, s, func(rows *sql.Rows) (topic string, err error) {
+	_, err := collect(ctx, s.database, func(rows *sql.Rows) (topic string, err error) {
 		var text string
 		err = rows.Scan(&topic, &text)
 		held[topic] = text
@@ -42,8 +45,8 @@ WHERE last_error <> '' GROUP BY topic`, topicRows)
 	return held, err
 }
 
-func (s *Store) latestNames(ctx context.Context) (names []string, _ error) {
-	topics, err := s.LatestTopics(ctx)
+func (s *Topics) latestNames(ctx context.Context) (names []string, _ error) {
+	topics, err := s.Latest(ctx)
 	for _, t := range topics {
 		names = append(names, t.Name)
 	}
@@ -51,8 +54,8 @@ func (s *Store) latestNames(ctx context.Context) (names []string, _ error) {
 }
 
 // HasPublished reports whether the outbox still has a published row of a topic. It may scan the table.
-func (s *Store) HasPublished(ctx context.Context, topic string) (bool, error) {
-	found, err := collect(ctx, s, func(rows *sql.Rows) (one int, err error) {
+func (s *Topics) HasPublished(ctx context.Context, topic string) (bool, error) {
+	found, err := collect(ctx, s.database, func(rows *sql.Rows) (one int, err error) {
 		err = rows.Scan(&one)
 		return one, err
 	}, `SELECT 1 FROM seambus_outbox WHERE topic = $1 AND state = 3 LIMIT 1`, topic)

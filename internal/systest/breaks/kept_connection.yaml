@@ -111,7 +111,7 @@
   level: all
 
 - promise: A silent connection does not lock the relays' leases until they expire.
-  file: internal/store/outboxstore/lease.go
+  file: internal/store/outboxstore/database.go
   old: "max(ttl/2, leastIdle)"
   new: "max(ttl, leastIdle)"
   package: outbox

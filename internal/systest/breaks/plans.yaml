@@ -16,8 +16,8 @@
 
 - promise: Beside an old snapshot, a relay does not read the scheduled events that have gone.
   file: internal/store/outboxstore/duefloor.go
-  old: 's.due.setFloor(f)'
-  new: 's.due.setFloor(dueFloor{})'
+  old: 's.searches.setFloor(f)'
+  new: 's.searches.setFloor(dueFloor{})'
   package: internal/store/outboxstore
   test: TestScheduledEventsThatHaveGoneAreNotReadBesideAnOldSnapshot
   level: all

@@ -42,7 +42,7 @@
   test: TestSweepReadsOnlyTheCopiesThatAreDue/sqlite
 
 - promise: The outbox's gauges do not read the events that are scheduled for later.
-  file: internal/store/outboxstore/schedule.go
+  file: internal/store/outboxstore/due.go
   old: fromFirst = ` AND due_at >= ` + fromFirst
   new: fromFirst = ""
   package: internal/store/outboxstore

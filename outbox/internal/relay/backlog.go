@@ -104,7 +104,7 @@ func (b *backlogs) othersPending(
 	except, began := store.Except{Topic: b.topic, Keys: b.passed}, time.Now()
 	b.readAhead, b.passed = false, nil
 	readTo, bytes := math.MaxInt64, 0
-	err = s.PendingExcept(ctx, mask, except, limit+len(inFlight), func(row *store.Row) bool {
+	err = s.Unpublished.PendingExcept(ctx, mask, except, limit+len(inFlight), func(row *store.Row) bool {
 		if inFlight[row.Seq] == nil {
 			rows, bytes = append(rows, row), bytes+len(row.Payload)
 		}

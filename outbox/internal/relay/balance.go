@@ -77,7 +77,7 @@ func (b *balancer) makeRoom(ctx context.Context, now time.Time) {
 	mask := b.leases.mask()
 	b.inBackground(func() func() {
 		began := time.Now()
-		other, err := b.store.LastPendingExcept(ctx, mask, c.Except)
+		other, err := b.store.Unpublished.LastPendingExcept(ctx, mask, c.Except)
 		took := time.Since(began)
 		return func() {
 			s.running, s.at = false, time.Now().Add(searchEvery+lookCostShare*took)

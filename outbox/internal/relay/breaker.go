@@ -94,7 +94,7 @@ func (b *breaker) beginAside(now time.Time) time.Time {
 // stayAside returns until when the relay stays without keys, or zero if no other relay is left.
 func (b *breaker) stayAside(ctx context.Context, now time.Time) (until time.Time, err error) {
 	if !now.Before(b.recountAt) {
-		if live, err := b.store.LiveRelays(ctx); err != nil {
+		if live, err := b.store.Leases.LiveRelays(ctx); err != nil {
 			return time.Time{}, err
 		} else if live == 0 {
 			b.asideUntil = time.Time{}

@@ -39,7 +39,7 @@ type floor struct {
 	oldRows oldRows
 }
 
-// oldRows is the latest answer of [store.Store.KeepsOldRows].
+// oldRows is the latest answer of [store.Floors.KeepsOldRows].
 type oldRows struct {
 	kept  bool
 	read  int64     // of the floor at that time
@@ -92,7 +92,7 @@ func (f *floor) keepForReads(ctx context.Context, now time.Time) {
 	old.read = min(old.read, f.read)
 	mayHaveChanged := old.kept || f.read-old.read >= floorStep
 	if f.store.Name() == dialect.Postgres && mayHaveChanged && !now.Before(old.askAt) {
-		kept, err := f.store.KeepsOldRows(ctx)
+		kept, err := f.store.Floors.KeepsOldRows(ctx)
 		*old = oldRows{kept: kept && err == nil, read: f.read, askAt: now.Add(store.FloorPause)}
 		if old.kept {
 			old.askAt = now.Add(store.FloorFor)
@@ -123,7 +123,7 @@ func (f *floor) keep(ctx context.Context, now time.Time) {
 // first. The second tells up to which of them all transactions have ended, so the third sees their rows.
 func (f *floor) raise(ctx context.Context, now time.Time) error {
 	from := f.seq
-	top, epoch, err := f.store.TopAbove(ctx, from)
+	top, epoch, err := f.store.Floors.TopAbove(ctx, from)
 	if err != nil || !f.holdsIn(epoch) && from > 0 { // top may then be the old floor
 		return err
 	}
@@ -134,11 +134,11 @@ func (f *floor) raise(ctx context.Context, now time.Time) error {
 		f.current = true
 		return nil
 	}
-	final, err := f.store.Final(ctx, &f.writers, top, epoch)
+	final, err := f.store.Floors.Final(ctx, &f.writers, top, epoch)
 	if err != nil || final <= from {
 		return err
 	}
-	pending, err := f.store.PendingNumbers(ctx, store.Floor{}, from, final, allRanges, 1)
+	pending, err := f.store.Unpublished.PendingNumbers(ctx, store.Floor{}, from, final, allRanges, 1)
 	if err != nil {
 		return err
 	}

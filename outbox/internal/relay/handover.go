@@ -79,7 +79,7 @@ func (r *runner) needsLease(now time.Time) bool {
 // learnBlocked reads the blocked keys in the ranges of tokens. The relay then reads all rows again
 // that it has not sent: some may now belong to another relay, and others may have to be sent first.
 func (r *runner) learnBlocked(ctx context.Context, now time.Time, tokens map[int]int64) error {
-	found, err := r.store.Blocked(ctx, maskOf(tokens), r.cfg.HoldKey)
+	found, err := r.store.Unpublished.Blocked(ctx, maskOf(tokens), r.cfg.HoldKey)
 	if err != nil {
 		return err
 	}

@@ -135,7 +135,7 @@ func (h *heldReader) nextHeld(ctx context.Context, k laneKey, b *blockedKey, p *
 		return h.nextHeldKeyless(ctx, k, b, p, now)
 	}
 	empty := true
-	err := h.store.Waiting(ctx, k.topic, k.key, b.taken, h.cfg.HoldKey, func(row *store.Row) bool {
+	err := h.store.Unpublished.Waiting(ctx, k.topic, k.key, b.taken, h.cfg.HoldKey, func(row *store.Row) bool {
 		due := retryAt(row, now, h.latestRetry(now))
 		switch {
 		case h.inFlight.rows[row.Seq] != nil: // already in flight

@@ -46,7 +46,7 @@ func (k keylessRows) next(ctx context.Context, b *blockedKey, p *page, recheck b
 func (k keylessRows) later(ctx context.Context, b *blockedKey, p *page) (atEnd bool, err error) {
 	before, after := len(p.found), b.taken
 	for limit, passed := p.rows, 0; passed < mostPassed; limit *= 2 {
-		span, err := k.store.KeylessSpan(ctx, k.topic, after, limit, k.latest, k.ranges)
+		span, err := k.store.Unpublished.KeylessSpan(ctx, k.topic, after, limit, k.latest, k.ranges)
 		if err == nil && span.Due > 0 {
 			err = k.addDue(ctx, after, span.Last, p)
 		}
@@ -74,7 +74,7 @@ func (k keylessRows) earlier(ctx context.Context, b *blockedKey, p *page) error 
 		b.retry = time.Time{}
 		return nil
 	}
-	retry, err := k.store.NextRetry(ctx, k.topic, b.taken, k.ranges)
+	retry, err := k.store.Unpublished.NextRetry(ctx, k.topic, b.taken, k.ranges)
 	if err != nil {
 		return err
 	}
@@ -92,7 +92,7 @@ func (k keylessRows) earlier(ctx context.Context, b *blockedKey, p *page) error 
 
 // addDue fills p with the due rows after one number and up to another.
 func (k keylessRows) addDue(ctx context.Context, after, upTo int64, p *page) error {
-	return k.store.Keyless(ctx, k.topic, after, upTo, k.latest, k.ranges, func(row *store.Row) bool {
+	return k.store.Unpublished.Keyless(ctx, k.topic, after, upTo, k.latest, k.ranges, func(row *store.Row) bool {
 		if k.inFlight[row.Seq] == nil {
 			p.add(row)
 		}

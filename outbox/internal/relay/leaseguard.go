@@ -44,7 +44,7 @@ func (g leaseGuard) run(ctx context.Context, s *store.Store, owner string) {
 			prolonged = 0
 		case <-due:
 			prolonged++
-			_ = s.Prolong(ctx, owner, last.ttl) // the loop reports the errors of the database
+			_ = s.Leases.Prolong(ctx, owner, last.ttl) // the loop reports the errors of the database
 		case <-ctx.Done():
 			return
 		}

@@ -135,7 +135,7 @@ func (m *marker) write(ctx context.Context, now time.Time, all bool) error {
 	for len(m.inFlight.holds) > 0 {
 		n := min(len(m.inFlight.holds), m.writeBatch())
 		some, rest := sameLease(m.inFlight.holds[:n], func(it *item) fence { return it.lease })
-		if err := m.store.Hold(ctx, some[0].lease.token, some[0].lease.from.Server(), seqsOf(some)); err != nil {
+		if err := m.store.Marks.Hold(ctx, some[0].lease.token, some[0].lease.from.Server(), seqsOf(some)); err != nil {
 			return err
 		}
 		m.inFlight.holds = append(rest, m.inFlight.holds[n:]...)
@@ -188,12 +188,12 @@ func (m *marker) writeSome(ctx context.Context, some []failure) error {
 	for i, f := range some {
 		rows[i] = f.Failure
 	}
-	err := m.store.Fail(ctx, some[0].lease.token, some[0].lease.from.Server(), rows)
+	err := m.store.Marks.Fail(ctx, some[0].lease.token, some[0].lease.from.Server(), rows)
 	if err != nil && dialect.TroubleOf(err) == dialect.NoTrouble {
 		for i := range rows {
 			rows[i].Text = errtext.ASCII(rows[i].Text)
 		}
-		err = m.store.Fail(ctx, some[0].lease.token, some[0].lease.from.Server(), rows)
+		err = m.store.Marks.Fail(ctx, some[0].lease.token, some[0].lease.from.Server(), rows)
 	}
 	if err != nil {
 		return err
@@ -213,7 +213,7 @@ func (m *marker) startMarking(ctx context.Context) {
 	m.marks, m.marking = append(rest, m.marks[n:]...), true
 	remove := m.retentions.longest() == 0
 	m.inBackground(func() func() {
-		n, err := m.store.Mark(ctx, some[0].lease.token, some[0].lease.from.Server(), seqsOf(some), remove)
+		n, err := m.store.Marks.Mark(ctx, some[0].lease.token, some[0].lease.from.Server(), seqsOf(some), remove)
 		return func() { m.marked(ctx, some, n, err) }
 	})
 }

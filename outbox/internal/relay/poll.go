@@ -107,7 +107,7 @@ func (r *runner) glance(ctx context.Context, now time.Time) (nothingPending bool
 		return false, nil
 	}
 	began := time.Now()
-	g, err := r.store.Glance(ctx, f.seq)
+	g, err := r.store.Unpublished.Glance(ctx, f.seq)
 	if err != nil {
 		return false, err
 	}
