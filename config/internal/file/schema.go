@@ -74,7 +74,7 @@ func (s *schema) allowEmpty() *schema {
 	case string:
 		s.Type = []string{kinds, "null"}
 	case []string:
-		s.Type = append(kinds, "null")
+		s.Type = slices.Concat(kinds, []string{"null"})
 	default:
 		s.AnyOf = append(s.AnyOf, &schema{Type: "null"})
 	}
