@@ -52,12 +52,8 @@ func (t *Transport) requireFirstQueue(ctx context.Context, tg topicGroup) error 
 
 // otherQueues returns the URLs of the queues that have the default name for another group of a topic.
 func (t *Transport) otherQueues(ctx context.Context, tg topicGroup) (urls []string, err error) {
-	client, lists := t.client.(awssqs.ListQueuesAPIClient)
-	if !lists {
-		return nil, errors.ErrUnsupported
-	}
 	prefix := t.cfg.Prefix + tg.topic + "_"
-	out, err := client.ListQueues(ctx, &awssqs.ListQueuesInput{QueueNamePrefix: &prefix})
+	out, err := listQueues(ctx, t.client, &awssqs.ListQueuesInput{QueueNamePrefix: &prefix})
 	if err != nil {
 		return nil, fmt.Errorf("list the queues of topic %q: %w", tg.topic, err)
 	}
@@ -69,6 +65,14 @@ func (t *Transport) otherQueues(ctx context.Context, tg topicGroup) (urls []stri
 		}
 	}
 	return urls, nil
+}
+
+// listQueues returns errors.ErrUnsupported for a program's own client that has only the methods of Client.
+func listQueues(ctx context.Context, client Client, in *awssqs.ListQueuesInput) (*awssqs.ListQueuesOutput, error) {
+	if lister, ok := client.(awssqs.ListQueuesAPIClient); ok {
+		return lister.ListQueues(ctx, in)
+	}
+	return nil, errors.ErrUnsupported
 }
 
 // isOlderThan returns false if the age of a queue is unknown. SQS counts it in seconds.

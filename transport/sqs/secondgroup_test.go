@@ -8,6 +8,7 @@ import (
 
 	"github.com/seambus/seambus/internal/testkit/await"
 	"github.com/seambus/seambus/internal/testkit/fakeaws"
+	"github.com/seambus/seambus/transport"
 	"github.com/seambus/seambus/transport/sqs"
 )
 
@@ -31,6 +32,8 @@ func TestSecondGroupWithoutSNSIsRefused(t *testing.T) {
 		await.Virtual(time.Second)
 
 		wantError(t, start("mail", sqs.Queue{}), `"orders_billing.fifo"`, "fanout: sns", "{orders/mail: {name: orders_mail.fifo}}")
+		_, err := driver(b)().(*sqs.Settings).Plan(t.Context(), transport.Needs{Subscriptions: []transport.Subscription{{Topic: topic, Group: "mail"}}})
+		wantError(t, err, `"orders_billing.fifo"`)
 		if slices.Contains(b.Queues(), "orders_mail.fifo") {
 			t.Error("the refused group has left a queue")
 		}
