@@ -13,7 +13,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        stage: [mysql, race-callers, newest, simulate]
+        stage: [mysql, race-callers, newest, simulate, foreign-clients]
     uses: ./.github/workflows/stage.yml
     with:
       stage: ${{ matrix.stage }}
