@@ -135,6 +135,13 @@ func TestBuiltCommandCreatesPublishesAndTailsOnEachTransport(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			b := onTransport(t, path, name)
 			createsWhatItPlans(t, b, c.planned)
+			if name == "sqs" { // without SNS, create refuses the second group of a topic
+				second := builtCommand{t, path, filepath.Join(t.TempDir(), "mail.yaml")}
+				text, err := os.ReadFile(b.file)
+				succeeds(t, err)
+				succeeds(t, os.WriteFile(second.file, bytes.ReplaceAll(text, []byte("orders/billing"), []byte("orders/mail")), 0o600))
+				second.run(exitFailed, "create --dry-run", "")
+			}
 			b.run(exitOK, "migrate up", "")
 
 			tailed := b.tail("--json --payload --key a --limit 2")
