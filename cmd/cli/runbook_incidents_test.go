@@ -179,7 +179,7 @@ func TestRunbooksForTheOutbox(t *testing.T) {
 		r.configure("shop", slowOutbox(""))
 		r.deploy("shop")
 		r.ask("step 4", "refused")
-		r.turnTo("Events that the broker refused")
+		r.turnTo("Events that cannot be published")
 		r.next(exitOK, r.ids["a2"])
 		r.next(exitOK, "done: 1")
 		r.ask("step 3")
