@@ -33,7 +33,7 @@ type poolSize struct {
 
 // addPool notes the size of a database's pool.
 func (u *poolUsage) addPool(c *Config, database string, d dialect.Dialect, db *sql.DB) poolSize {
-	p := poolSize{database: database, dialect: d, size: dbpool.ConnectionsOf(db).Size(), programs: c.in().databases[database] != nil}
+	p := poolSize{database: database, dialect: d, size: dbpool.Of(db).Connections().Size(), programs: c.in().databases[database] != nil}
 	p.hidden = p.programs && p.size != db.Stats().MaxOpenConnections
 	settings := c.Databases[database]
 	p.inURL = !p.programs && settings.MaxOpen == nil && settings.URL.has(poolSizeName)

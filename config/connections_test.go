@@ -53,7 +53,7 @@ func slowHandlersStopNothing(t *testing.T, connections, free, lent, subscription
 		if d.Name == dialect.Postgres {
 			kept++ // the relay and the transport listen on one connection
 		}
-		await.That(t, "the transport and the listener keep their connections", func() bool { return dbpool.ConnectionsOf(db).Kept() == kept })
+		await.That(t, "the transport and the listener keep their connections", func() bool { return dbpool.Of(db).Connections().Kept() == kept })
 		for n := range events {
 			if err := s.Bus().Publish(t.Context(), topic, configtest.Placed{OrderID: int64(n)}); err != nil {
 				t.Fatal(err)

@@ -85,7 +85,7 @@ func (x *examination) open(ctx context.Context, name string) (db *sql.DB, opened
 	if db, err = settings.open(ctx); err != nil {
 		return nil, false, err
 	}
-	dbpool.OnlyInspect(db)
+	dbpool.Of(db).OnlyInspect()
 	return db, true, nil
 }
 

@@ -78,7 +78,7 @@ func (db Database) newPool(connector driver.Connector) *sql.DB {
 	pool.SetMaxIdleConns(*cmp.Or(db.MaxIdle, &size)) // a new connection costs more than a transaction
 	pool.SetConnMaxIdleTime(idleTime)
 	pool.SetConnMaxLifetime(lifetime)
-	dbpool.Describe(pool, dbpool.Settings{Connector: connector, Lifetime: lifetime, IdleTime: idleTime})
+	dbpool.Of(pool).Describe(dbpool.Settings{Connector: connector, Lifetime: lifetime, IdleTime: idleTime})
 	return pool
 }
 

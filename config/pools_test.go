@@ -85,7 +85,7 @@ func TestHangingGroupStopsNeitherTheOutboxNorAnotherGroup(t *testing.T) {
 		return nil
 	})
 	runUntilCleanup(t, s)
-	await.That(t, "the relay listens", func() bool { return dbpool.ConnectionsOf(db).Kept() == 1 })
+	await.That(t, "the relay listens", func() bool { return dbpool.Of(db).Connections().Kept() == 1 })
 	recordPlaced(t, s, users, 20)
 	const want = 4 // two connections are spare, one listens, and one is for billing
 	await.That(t, "the handlers of mail hang", func() bool { return hanging.Load() >= want })

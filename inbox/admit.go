@@ -3,11 +3,9 @@ package inbox
 import (
 	"context"
 	"database/sql"
-	"runtime"
 	"slices"
 	"sync"
 	"time"
-	"weak"
 
 	"github.com/seambus/seambus/internal/db/dbpool"
 	"github.com/seambus/seambus/internal/db/dialect"
@@ -97,40 +95,21 @@ type line struct {
 // several slots, one of them is a spare connection of the pool.
 const reserveDivisor = 5
 
-// poolSlots has the slots of each pool, because several inboxes may share one. An entry is deleted
-// when its inboxes are garbage collected.
-var (
-	poolSlotsMu sync.Mutex
-	poolSlots   = make(map[any]weak.Pointer[slots]) // by dbpool.Connections.ID
-)
-
-// slotsOf returns the slots of db. A pool with one connection or without a limit needs none.
+// slotsOf returns the slots of db, which several inboxes may share. A pool with one connection or without
+// a limit needs none.
 func slotsOf(db *sql.DB, product dialect.Name) *slots {
-	conns := dbpool.ConnectionsOf(db)
+	conns := dbpool.Of(db).Connections()
 	size := conns.Size()
 	if size <= 1 {
 		return nil
 	}
-	poolSlotsMu.Lock()
-	defer poolSlotsMu.Unlock()
-	s := poolSlots[conns.ID()].Value()
-	if s == nil {
-		s = &slots{conns: conns, untilReturn: product == dialect.Postgres}
-		poolSlots[conns.ID()] = weak.Make(s)
-		runtime.AddCleanup(s, forgetSlots, conns.ID())
-	}
+	s := dbpool.SharedWhileUsed(conns, func() *slots {
+		return &slots{conns: conns, untilReturn: product == dialect.Postgres}
+	})
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.size = size
 	return s
-}
-
-func forgetSlots(pool any) {
-	poolSlotsMu.Lock()
-	defer poolSlotsMu.Unlock()
-	if poolSlots[pool].Value() == nil { // otherwise a new inbox has replaced the entry
-		delete(poolSlots, pool)
-	}
 }
 
 // expect reserves a slot for a subscription before its first event.

@@ -201,7 +201,7 @@ func (r *report) write(ctx context.Context) (healthy bool) {
 // process to the status then takes a connection outside the pool.
 func (r *report) connect(ctx context.Context) (_ *store.Summaries, leave func(), ok bool) {
 	if r.renews {
-		if outside := dbpool.Outside(ctx, r.in.db); outside != nil {
+		if outside := dbpool.Of(r.in.db).Outside(ctx); outside != nil {
 			return store.NewSummaries(outside, r.in.store.Dialect), func() { _ = outside.Close() }, true // the write has ended
 		}
 	}

@@ -15,7 +15,7 @@ import (
 func TestHandlersWaitForSlots(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		s := &slots{conns: dbpool.ConnectionsOf(new(sql.DB)), size: 4}
+		s := &slots{conns: dbpool.Of(new(sql.DB)).Connections(), size: 4}
 		began := time.Now()
 		enter := func(ctx context.Context, want time.Duration) (leave func()) {
 			t.Helper()
@@ -51,7 +51,7 @@ func TestHandlersWaitForSlots(t *testing.T) {
 func TestCancelledHandlerKeepsItsSlotWhileItHasItsConnection(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		s := &slots{conns: dbpool.ConnectionsOf(new(sql.DB)), size: 4, untilReturn: true}
+		s := &slots{conns: dbpool.Of(new(sql.DB)).Connections(), size: 4, untilReturn: true}
 		ctx, cancel := context.WithCancel(t.Context())
 		leave := s.enter(ctx, "mail", "users")
 		cancel()

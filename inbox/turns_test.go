@@ -8,6 +8,7 @@ import (
 	"runtime"
 	"testing"
 	"testing/synctest"
+	"weak"
 
 	"github.com/seambus/seambus/internal/db/dbpool"
 	"github.com/seambus/seambus/internal/db/dialect"
@@ -22,7 +23,7 @@ type hanging struct {
 }
 
 func newHanging(t *testing.T, size int) *hanging {
-	return &hanging{&slots{conns: dbpool.ConnectionsOf(new(sql.DB)), size: size}, t.Context(), make(map[*line]chan struct{})}
+	return &hanging{&slots{conns: dbpool.Of(new(sql.DB)).Connections(), size: size}, t.Context(), make(map[*line]chan struct{})}
 }
 
 // deliver starts n handlers, and returns how many handlers of the subscription run.
@@ -176,17 +177,15 @@ func TestInboxesOfOnePoolShareItsSlots(t *testing.T) {
 	if first == nil || slotsOf(db, dialect.MySQL) != first {
 		t.Fatal("each inbox has its own slots")
 	}
+	pool := weak.Make(db)
 	await.That(t, "the pool is forgotten", func() bool {
 		runtime.GC()
-		poolSlotsMu.Lock()
-		defer poolSlotsMu.Unlock()
-		_, known := poolSlots[db]
-		return !known
+		return pool.Value() == nil
 	})
 }
 
 func BenchmarkSlots(b *testing.B) {
-	s := &slots{conns: dbpool.ConnectionsOf(new(sql.DB)), size: 20}
+	s := &slots{conns: dbpool.Of(new(sql.DB)).Connections(), size: 20}
 	for n := range 10 {
 		s.expect(fmt.Sprint("group", n), "orders")
 	}

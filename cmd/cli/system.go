@@ -95,8 +95,8 @@ func (s *loadedService) database(ctx context.Context, name string) (system.Datab
 	if err != nil {
 		return system.Database{}, err
 	}
-	dbpool.OnlyInspect(db)
-	return system.Database{DB: db, PoolSize: dbpool.ConnectionsOf(db).Size(), Close: db.Close}, nil
+	dbpool.Of(db).OnlyInspect()
+	return system.Database{DB: db, PoolSize: dbpool.Of(db).Connections().Size(), Close: db.Close}, nil
 }
 
 // openUntouched identifies a SQLite file by its real path. It neither creates the file nor sets its journal mode.

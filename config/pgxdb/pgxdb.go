@@ -40,7 +40,7 @@ func WithPools(adjust ...func(*pgxpool.Config)) config.Option {
 
 // Pool returns the pool behind a database that [WithPools] has opened. It returns nil for other
 // databases, and after the stack has closed. Do not close the pool.
-func Pool(db *sql.DB) *pgxpool.Pool { return dbpool.SettingsOf(db).Pgx }
+func Pool(db *sql.DB) *pgxpool.Pool { return dbpool.Of(db).Settings().Pgx }
 
 // opener is an option that package config recognises as a pool.Opener. The embedded option
 // changes nothing.
@@ -75,9 +75,9 @@ func (o opener) OpenPool(source string, current func(context.Context) (string, e
 	if settings.AfterConnect != nil {
 		outside = append(outside, stdlib.OptionAfterConnect(settings.AfterConnect))
 	}
-	dbpool.Describe(db, dbpool.Settings{Pgx: p, Connector: stdlib.GetConnector(*settings.ConnConfig, outside...), Lifetime: settings.MaxConnLifetime})
+	dbpool.Of(db).Describe(dbpool.Settings{Pgx: p, Connector: stdlib.GetConnector(*settings.ConnConfig, outside...), Lifetime: settings.MaxConnLifetime})
 	return db, func() {
-		dbpool.Describe(db, dbpool.Settings{})
+		dbpool.Of(db).Describe(dbpool.Settings{})
 		release(p)
 	}, nil
 }

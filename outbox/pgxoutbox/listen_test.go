@@ -157,7 +157,7 @@ func TestRelayThatCannotListenPollsWithoutAWarning(t *testing.T) {
 			_, err = db.ExecContext(t.Context(), `INSERT INTO seambus_outbox (event_id, topic, type, payload) VALUES ('x', 'orders', 'order.placed', '{}')`)
 			check(t, err)
 			await.That(t, "the row is published", func() bool { return box.Stats().Published == 1 })
-			if kept := dbpool.ConnectionsOf(db).Kept(); kept != 0 || strings.Contains(log.String(), "WARN") || strings.Count(log.String(), polls) > 1 {
+			if kept := dbpool.Of(db).Connections().Kept(); kept != 0 || strings.Contains(log.String(), "WARN") || strings.Count(log.String(), polls) > 1 {
 				t.Errorf("%d connections are kept, and the log is:\n%s", kept, log.String())
 			}
 		})

@@ -37,7 +37,7 @@ func TestMembersKeepTheirLeasesWhileHandlersUseThePool(t *testing.T) {
 		check(t, err)
 		t.Cleanup(func() {
 			check(t, tr.Close())
-			if n, kept := db.Stats().InUse, dbpool.ConnectionsOf(db).Kept(); n != 0 || kept != 0 {
+			if n, kept := db.Stats().InUse, dbpool.Of(db).Connections().Kept(); n != 0 || kept != 0 {
 				t.Errorf("%d connections are in use after Close, and %d count as kept", n, kept)
 			}
 		})
@@ -116,7 +116,7 @@ func fillPool(t *testing.T, d dialecttest.Database, db *sql.DB) (free func()) {
 		kept++ // one listens
 	}
 	await.That(t, "one connection is kept for all members", func() bool {
-		return dbpool.ConnectionsOf(db).Kept() == kept && db.Stats().InUse == kept
+		return dbpool.Of(db).Connections().Kept() == kept && db.Stats().InUse == kept
 	})
 	var taken []*sql.Conn
 	free = func() {
@@ -426,7 +426,7 @@ func TestMessagesAreReadAgainIfTheNextConnectionFollowsACrash(t *testing.T) {
 	t.Parallel()
 	dialecttest.EachServer(t, func(t *testing.T, d dialecttest.Database) {
 		db := d.Migrated(t, dialect.SetLog)
-		dbpool.Describe(db, dbpool.Settings{Lifetime: time.Second})
+		dbpool.Of(db).Describe(dbpool.Settings{Lifetime: time.Second})
 		tr, err := sqllog.New(t.Context(), db, sqllog.WithLease(time.Hour), sqllog.WithCommitInterval(time.Hour), sqllog.WithLogger(logger()))
 		check(t, err)
 		defer func() {

@@ -36,7 +36,7 @@ func (s *Settings) Examine(ctx context.Context, needs transport.Needs) error {
 	if err != nil {
 		return err
 	}
-	few := examineConnections(tables.Dialect, dbpool.ConnectionsOf(db))
+	few := examineConnections(tables.Dialect, dbpool.Of(db).Connections())
 	err = s.examineTopics(ctx, tables, needs)
 	if err == nil {
 		err = warnOfAbandoned(ctx, tables, needs)

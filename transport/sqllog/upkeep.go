@@ -50,9 +50,9 @@ func (k *keeper) pingKept(ctx context.Context) {
 
 func ping(ctx context.Context, c *sql.Conn) error { return c.PingContext(ctx) }
 
-// changeConnections replaces the kept connection after each [dbpool.KeepTime].
+// changeConnections replaces the kept connection after each [dbpool.Database.KeepTime].
 func (k *keeper) changeConnections(ctx context.Context) {
-	keepTime := dbpool.KeepTime(k.store.db)
+	keepTime := dbpool.Of(k.store.db).KeepTime()
 	if keepTime == 0 {
 		return
 	}

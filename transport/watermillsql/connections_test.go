@@ -15,7 +15,7 @@ func TestSubscriptionCountsAsAKeptConnection(t *testing.T) {
 	testlevel.Central(t)
 	t.Parallel()
 	db := dialecttest.Postgres(t).Open(t)
-	conns := dbpool.ConnectionsOf(db)
+	conns := dbpool.Of(db).Connections()
 	tr, err := settings().Open(t.Context(), on(db))
 	if err != nil {
 		t.Fatal(err)

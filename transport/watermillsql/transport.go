@@ -136,7 +136,7 @@ func (s subscriber) Subscribe(ctx context.Context, topic string) (<-chan *messag
 	}
 	messages, err := s.Subscriber.Subscribe(ctx, topic)
 	if err == nil { // the subscriber keeps a transaction open while it has a message
-		context.AfterFunc(ctx, dbpool.ConnectionsOf(s.database.db).Keep())
+		context.AfterFunc(ctx, dbpool.Of(s.database.db).Connections().Keep())
 	}
 	return messages, err
 }

@@ -2,7 +2,6 @@ package dbpool
 
 import (
 	"context"
-	"database/sql"
 	"database/sql/driver"
 	"sync"
 	"time"
@@ -22,21 +21,21 @@ const IdleConnTime = 30 * time.Second
 // Connections describes the pool behind a [sql.DB]. Use it instead of [sql.DB.Stats]: the result of
 // pgx's stdlib.OpenDBFromPool reports no limit and no idle connections, because a pgxpool has them.
 type Connections struct {
-	db      *sql.DB
+	Database
+
 	pgx     *pgxpool.Pool // nil if database/sql has the connections
 	pgxSize int           // does not change
-	shared  *database     // by all handles of the pool
+	shared  *entry        // by all handles of the pool
 }
 
-// ConnectionsOf returns the connections of db. It sends no request.
-func ConnectionsOf(db *sql.DB) Connections {
-	c := Connections{db: db, shared: databaseOf(db)}
-	c.pgx = c.shared.settings.Load().Pgx
+// Connections returns the connections of d. It sends no request.
+func (d Database) Connections() Connections {
+	c := Connections{Database: d, pgx: d.Settings().Pgx, shared: d.handle}
 	if c.pgx == nil { // stdlib.OpenDBFromPool has no public way to its pool
-		c.pgx, _ = find[*pgxpool.Pool, driver.Connector](db, wrappersMost)
+		c.pgx, _ = find[*pgxpool.Pool, driver.Connector](d.db, wrappersMost)
 	}
 	if c.pgx != nil {
-		c.pgxSize, c.shared = int(c.pgx.Stat().MaxConns()), databaseOf(c.pgx)
+		c.pgxSize, c.shared = int(c.pgx.Stat().MaxConns()), entryOf(c.pgx)
 	}
 	return c
 }
@@ -133,7 +132,7 @@ func (c Connections) watchUse() (used func() bool) {
 		return func() bool { return c.pgx.Stat().AcquireCount() > before }
 	}
 	const cleaning = 2 * time.Second // database/sql closes connections once a second
-	began, idleTime := time.Now(), SettingsOf(c.db).IdleTime
+	began, idleTime := time.Now(), c.Settings().IdleTime
 	return func() bool { return idleTime > 0 && time.Since(began) > idleTime+cleaning && c.open() > c.Kept() }
 }
 

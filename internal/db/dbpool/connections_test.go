@@ -33,20 +33,20 @@ func TestSizeOfAPoolIsKnownHoweverItWasOpened(t *testing.T) {
 	t.Parallel()
 	pool := dialecttest.Database{DSN: "postgres://unused.invalid/none"}.PgxPool(t, 8)
 	for name, db := range map[string]*sql.DB{"plain": handleOf(t, pool), "wrapped": wrappedHandleOf(t, pool)} {
-		conns := dbpool.ConnectionsOf(db)
+		conns := dbpool.Of(db).Connections()
 		for ofHandle, want := range map[int]int{0: 8, 3: 3, 30: 8} {
 			db.SetMaxOpenConns(ofHandle)
 			if got := conns.Size(); got != want {
 				t.Errorf("%s with a limit of %d: the size is %d, want %d", name, ofHandle, got, want)
 			}
 		}
-		release := dbpool.ConnectionsOf(handleOf(t, pool)).Keep()
+		release := dbpool.Of(handleOf(t, pool)).Connections().Keep()
 		if conns.Kept() != 1 {
 			t.Errorf("%s does not count what another handle of the pool keeps", name)
 		}
 		release()
 	}
-	if size := dbpool.ConnectionsOf(dialecttest.SQLite(t).Open(t)).Size(); size != 0 {
+	if size := dbpool.Of(dialecttest.SQLite(t).Open(t)).Connections().Size(); size != 0 {
 		t.Errorf("a pool without a limit has the size %d", size)
 	}
 }

@@ -3,6 +3,7 @@ package dbpool
 import (
 	"database/sql"
 	"database/sql/driver"
+	"reflect"
 	"runtime"
 	"sync"
 	"sync/atomic"
@@ -12,35 +13,71 @@ import (
 	"github.com/jackc/pgx/v5/pgxpool"
 )
 
-// database is what the parts of a process know together about one pool. Users give each part only a
-// [sql.DB], so the parts find it in a registry. It must not refer to its handle: its entry is deleted
-// when the handle is garbage collected.
-type database struct {
+// Database stands for the database behind one handle. All that the parts of a process know together
+// about it is reached from here: its settings, its [Connections], and their [Shared] values.
+type Database struct {
+	db     *sql.DB
+	handle *entry
+}
+
+// Of returns the database of db. A program passes only its [sql.DB] to the constructors of outbox, inbox
+// and transport, and these have nothing else in common. Therefore Of needs a global registry.
+func Of(db *sql.DB) Database { return Database{db, entryOf(db)} }
+
+// entry is the state of a handle, or of a pgxpool behind several handles. It must not refer to them,
+// because it is deleted when they are garbage collected.
+type entry struct {
+	// Of a handle.
 	settings  atomic.Pointer[Settings] // never nil
 	inspected atomic.Bool              // see OnlyInspect
 
+	// Of a pool.
 	kept         atomic.Int64 // see Connections.Keep
 	transactions atomic.Int64 // open ones of type Tx
-
-	mu    sync.Mutex
-	judge weak.Pointer[judge] // it lives as long as one of its probes
+	values       sync.Map     // by their types; see Shared
 }
 
-// databases has a *database for a weak pointer to each handle, and to each pgxpool behind a handle.
-var databases sync.Map
+// registry has an *entry for a weak pointer to each handle, and to each pgxpool behind a handle.
+var registry sync.Map
 
-func databaseOf[T sql.DB | pgxpool.Pool](pool *T) *database {
+func entryOf[T sql.DB | pgxpool.Pool](pool *T) *entry {
 	key := any(weak.Make(pool))
-	if known, ok := databases.Load(key); ok {
-		return known.(*database)
+	if known, ok := registry.Load(key); ok {
+		return known.(*entry)
 	}
-	d := new(database)
-	d.settings.Store(new(Settings))
-	known, raced := databases.LoadOrStore(key, d)
+	e := new(entry)
+	e.settings.Store(new(Settings))
+	known, raced := registry.LoadOrStore(key, e)
 	if !raced && pool != nil {
-		runtime.AddCleanup(pool, databases.Delete, key)
+		runtime.AddCleanup(pool, registry.Delete, key)
 	}
-	return known.(*database)
+	return known.(*entry)
+}
+
+// Shared returns the one T of a pool, which begins as the zero value and lives as long as the pool.
+// While it refers to the pool, neither can be garbage collected.
+func Shared[T any](c Connections) *T {
+	value, _ := c.shared.values.LoadOrStore(reflect.TypeFor[T](), new(T))
+	return value.(*T)
+}
+
+// SharedWhileUsed is [Shared] for a T that refers to the pool. It lives as long as a caller has it.
+// After that, create makes a new one.
+func SharedWhileUsed[T any](c Connections, create func() *T) *T {
+	w := Shared[weakValue[T]](c)
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	value := w.pointer.Value()
+	if value == nil {
+		value = create()
+		w.pointer = weak.Make(value)
+	}
+	return value
+}
+
+type weakValue[T any] struct {
+	mu      sync.Mutex
+	pointer weak.Pointer[T]
 }
 
 // Settings says how a handle was opened. database/sql does not tell it. Zero means unknown.
@@ -53,25 +90,25 @@ type Settings struct {
 	Lifetime, IdleTime time.Duration
 }
 
-// Describe records the settings of db. It replaces earlier ones.
-func Describe(db *sql.DB, s Settings) { databaseOf(db).settings.Store(&s) }
+// Describe records the settings of the handle. It replaces earlier ones.
+func (d Database) Describe(s Settings) { d.handle.settings.Store(&s) }
 
-// SettingsOf returns the settings of [Describe].
-func SettingsOf(db *sql.DB) Settings { return *databaseOf(db).settings.Load() }
+// Settings returns the settings of [Database.Describe].
+func (d Database) Settings() Settings { return *d.handle.settings.Load() }
 
-// KeepTime returns how long a listener or a subscription may keep one connection of db. Zero means no
+// KeepTime returns how long a listener or a subscription may keep one connection. Zero means no
 // limit. A pool closes an old connection only when it has it back. KeepTime is a fraction of the
 // lifetime, because a connection may already be old when it is taken.
-func KeepTime(db *sql.DB) time.Duration {
-	if lifetime := SettingsOf(db).Lifetime; lifetime > 0 {
+func (d Database) KeepTime() time.Duration {
+	if lifetime := d.Settings().Lifetime; lifetime > 0 {
 		return max(lifetime/4, time.Second)
 	}
 	return 0
 }
 
-// OnlyInspect records that db belongs to a command that promises to change nothing. An outbox or inbox
-// that is opened on it then leaves out the repairs of a start.
-func OnlyInspect(db *sql.DB) { databaseOf(db).inspected.Store(true) }
+// OnlyInspect records that the handle belongs to a command that promises to change nothing. An outbox
+// or inbox that is opened on it then leaves out the repairs of a start.
+func (d Database) OnlyInspect() { d.handle.inspected.Store(true) }
 
-// OnlyInspects reports whether [OnlyInspect] was called for db.
-func OnlyInspects(db *sql.DB) bool { return databaseOf(db).inspected.Load() }
+// OnlyInspects reports whether [Database.OnlyInspect] was called.
+func (d Database) OnlyInspects() bool { return d.handle.inspected.Load() }

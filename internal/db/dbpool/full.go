@@ -25,7 +25,6 @@ const loginPatience = 5 * time.Second
 
 // Health follows the health checks of one database. It is safe for concurrent use.
 type Health struct {
-	db    *sql.DB
 	conns Connections
 	stop  <-chan struct{}
 
@@ -36,7 +35,7 @@ type Health struct {
 
 // NewHealth returns the Health of db. Its ping ends when stop is closed.
 func NewHealth(db *sql.DB, stop <-chan struct{}) *Health {
-	return &Health{db: db, conns: ConnectionsOf(db), stop: stop}
+	return &Health{conns: Of(db).Connections(), stop: stop}
 }
 
 // Begin is called before a check. Pass the check's error to explain. If the check has timed out in a
@@ -107,17 +106,17 @@ func (h *Health) ping() {
 // way returns how to ping the database. If no connection can be opened outside the pool, the ping
 // waits in the pool's queue.
 func (h *Health) way() (ask func(context.Context) error, patience time.Duration) {
-	if ping := outsidePing(h.db); ping != nil {
+	if ping := h.conns.outsidePing(); ping != nil {
 		return ping, loginPatience
 	}
-	return h.db.PingContext, Patience
+	return h.conns.db.PingContext, Patience
 }
 
-// Outside returns a handle with one connection outside the pool of db if that pool is full, and otherwise
+// Outside returns a handle with one connection outside the pool of d if that pool is full, and otherwise
 // nil. It also returns nil if it gets no such connection. The caller closes the handle.
-func Outside(ctx context.Context, db *sql.DB) *sql.DB {
-	c := SettingsOf(db).Connector
-	if c == nil || !ConnectionsOf(db).Full() {
+func (d Database) Outside(ctx context.Context) *sql.DB {
+	c := d.Settings().Connector
+	if c == nil || !d.Connections().Full() {
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, loginPatience)
@@ -130,12 +129,12 @@ func Outside(ctx context.Context, db *sql.DB) *sql.DB {
 	return outside
 }
 
-// outsidePing returns a ping on a connection outside the pool of db, or nil if it cannot open one.
-func outsidePing(db *sql.DB) func(context.Context) error {
-	if conns := ConnectionsOf(db); conns.pgx != nil {
+// outsidePing returns a ping on a connection outside the pool of d, or nil if it cannot open one.
+func (d Database) outsidePing() func(context.Context) error {
+	if conns := d.Connections(); conns.pgx != nil {
 		return conns.pingWithPgx
 	}
-	c := SettingsOf(db).Connector
+	c := d.Settings().Connector
 	if c == nil {
 		return nil
 	}

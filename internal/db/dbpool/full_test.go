@@ -66,7 +66,7 @@ func TestAFullPoolIsToldFromADatabaseThatHangs(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		server := new(freezing)
 		db, probe := poolOfOne(t, server)
-		dbpool.Describe(db, dbpool.Settings{Connector: server})
+		dbpool.Of(db).Describe(dbpool.Settings{Connector: server})
 		held, err := db.Conn(t.Context())
 		if err != nil {
 			t.Fatal(err)
@@ -117,7 +117,7 @@ func TestChecksThatBeginTogetherAgreeAboutAFullPool(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		server := new(freezing)
 		db, _ := poolOfOne(t, server)
-		dbpool.Describe(db, dbpool.Settings{Connector: server})
+		dbpool.Of(db).Describe(dbpool.Settings{Connector: server})
 		held, err := db.Conn(t.Context())
 		if err != nil {
 			t.Fatal(err)

@@ -9,7 +9,7 @@ import (
 
 func TestConnectionsAreCountedForEachPool(t *testing.T) {
 	t.Parallel()
-	a, b := dbpool.ConnectionsOf(new(sql.DB)), dbpool.ConnectionsOf(new(sql.DB))
+	a, b := dbpool.Of(new(sql.DB)).Connections(), dbpool.Of(new(sql.DB)).Connections()
 	want := func(ofA, ofB int) {
 		t.Helper()
 		if gotA, gotB := a.Kept(), b.Kept(); gotA != ofA || gotB != ofB {

@@ -80,13 +80,13 @@ func (p *Probe) awaitAnswer(ctx context.Context) {
 // Silent reports whether the server gives no answer, after a call has timed out. A full pool explains a
 // timeout, unless a connection outside it gets no answer either.
 func (p *Probe) Silent(ctx context.Context) bool {
-	return p != nil && (!p.pool.conns.Full() || outsidePing(p.pool.db) != nil) && p.silent(ctx)
+	return p != nil && (!p.pool.conns.Full() || p.pool.conns.outsidePing() != nil) && p.silent(ctx)
 }
 
 // silent pings the server, and reports whether it has failed to answer.
 func (p *Probe) silent(ctx context.Context) bool {
 	ping := p.pool.db.PingContext
-	if outside := outsidePing(p.pool.db); outside != nil && p.pool.conns.Full() {
+	if outside := p.pool.conns.outsidePing(); outside != nil && p.pool.conns.Full() {
 		ping = outside
 	}
 	ctx, cancel := context.WithTimeout(ctx, loginPatience)

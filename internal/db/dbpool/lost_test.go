@@ -78,7 +78,7 @@ func TestFullPoolIsALossOnlyIfAnotherConnectionGetsNoAnswer(t *testing.T) {
 			after(6*time.Second, wantLost)
 		}
 		timeOut(false)
-		dbpool.Describe(s.db, dbpool.Settings{Connector: s})
+		dbpool.Of(s.db).Describe(dbpool.Settings{Connector: s})
 		timeOut(false)
 		s.silent.Store(true)
 		timeOut(true)

@@ -8,7 +8,6 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
-	"weak"
 
 	"github.com/seambus/seambus/internal/db/dialect"
 	"github.com/seambus/seambus/internal/safetext/errtext"
@@ -37,7 +36,7 @@ type Probe struct {
 	shared *judge
 }
 
-// judge is the opinion of a process about one pool.
+// judge is the opinion of a process about one pool. It lives as long as one of its probes.
 type judge struct {
 	servers // see server.go
 
@@ -80,17 +79,15 @@ func NewProbe(db *sql.DB, d dialect.Dialect, log func() *slog.Logger, work Work)
 	if !d.Shared() {
 		return nil
 	}
-	p := &Probe{pool: NewPool(db, d, Patience), log: log, work: work}
-	of := p.pool.conns.shared
-	of.mu.Lock()
-	defer of.mu.Unlock()
-	if p.shared = of.judge.Value(); p.shared == nil {
-		p.shared = &judge{asking: make(chan struct{}, 1), watching: make(chan struct{}, 1), servers: servers{turn: make(chan struct{}, 1)}}
-		p.shared.coming.Store(&answer{came: make(chan struct{})})
-		p.shared.alarm.Store(&alarm{raised: make(chan struct{})})
-		of.judge = weak.Make(p.shared)
-	}
-	return p
+	pool := NewPool(db, d, Patience)
+	return &Probe{pool: pool, log: log, work: work, shared: SharedWhileUsed(pool.conns, newJudge)}
+}
+
+func newJudge() *judge {
+	s := &judge{asking: make(chan struct{}, 1), watching: make(chan struct{}, 1), servers: servers{turn: make(chan struct{}, 1)}}
+	s.coming.Store(&answer{came: make(chan struct{})})
+	s.alarm.Store(&alarm{raised: make(chan struct{})})
+	return s
 }
 
 // Explains reports whether an outage explains err, the error of a call to the database. The caller

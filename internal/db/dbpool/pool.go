@@ -4,9 +4,9 @@
 // In reading order: pool.go has the deadlines, runner.go runs statements, tx.go and commit.go run a
 // transaction that a handler gets, and shorttx.go and steps.go one of the library alone.
 //
-// database.go has what all parts of a process know about a pool. Each pool has one judge: outage.go keeps
-// its verdict, work.go and server.go have its two questions, full.go tells a busy pool from a server that
-// hangs, and lost.go says when an outage or a silence has lasted.
+// database.go has [Database], through which all parts of a process share what they know about a pool.
+// Each pool has one judge: outage.go keeps its verdict, work.go and server.go have its two questions,
+// full.go tells a busy pool from a server that hangs, and lost.go says when an outage or a silence has lasted.
 //
 // connections.go divides a pool's connections, and idle.go ends transactions of frozen processes.
 package dbpool
@@ -52,7 +52,7 @@ type Pool struct {
 // NewPool returns a Pool for db. With a patience of zero, calls have only the caller's deadline.
 // If db is nil, the caller brings its own connection to [Pool.Do], and no connections are closed.
 func NewPool(db *sql.DB, d dialect.Dialect, patience time.Duration) *Pool {
-	return &Pool{db: db, conns: ConnectionsOf(db), dialect: d, patience: patience, idle: idleMost}
+	return &Pool{db: db, conns: Of(db).Connections(), dialect: d, patience: patience, idle: idleMost}
 }
 
 // Connections returns the connections of the database.

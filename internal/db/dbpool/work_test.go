@@ -132,7 +132,7 @@ func TestWatchTriesTheWorkOnlyWhileThePoolIsUsed(t *testing.T) {
 	} {
 		withProbed(t, func(t *testing.T, s *probed) {
 			s.db.SetConnMaxIdleTime(idleTime)
-			dbpool.Describe(s.db, dbpool.Settings{IdleTime: idleTime})
+			dbpool.Of(s.db).Describe(dbpool.Settings{IdleTime: idleTime})
 			p := s.probe()
 			go p.Watch(t.Context())
 			go s.probe().Watch(t.Context())

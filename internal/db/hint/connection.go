@@ -27,7 +27,7 @@ var (
 const limitSession = `SELECT set_config(name, '30s', false) FROM pg_catalog.pg_settings
 WHERE name IN ('idle_session_timeout', 'tcp_user_timeout')`
 
-// useConnection listens on one connection of m's pool. It returns nil after [dbpool.KeepTime].
+// useConnection listens on one connection of m's pool. It returns nil after [dbpool.Database.KeepTime].
 func (s *session) useConnection(ctx context.Context, m *member) error {
 	pool := m.pool(m.source())
 	conn, err := pool.Take(ctx)
@@ -102,7 +102,7 @@ func (m *member) checkSession(ctx context.Context, conn *pgx.Conn) error {
 // what the connection is for. The ping finds a silent connection. It is also sent while notifications
 // arrive, because for the server these do not end a session's idle time.
 func (s *session) follow(ctx context.Context, m *member, conn *pgx.Conn) error {
-	pool, keepTime := m.pool(m.source()), dbpool.KeepTime(m.source())
+	pool, keepTime := m.pool(m.source()), dbpool.Of(m.source()).KeepTime()
 	var channels []string
 	for began := time.Now(); keepTime == 0 || time.Since(began) < keepTime; {
 		pause := min(m.patience, dbpool.Patience) / 2

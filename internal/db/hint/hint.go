@@ -23,13 +23,8 @@ import (
 	"crypto/rand"
 	"database/sql"
 	"log/slog"
-	"runtime"
-	"sync"
 	"sync/atomic"
 	"time"
-	"weak"
-
-	"github.com/jackc/pgx/v5/pgxpool"
 
 	"github.com/seambus/seambus/internal/db/dbpool"
 	"github.com/seambus/seambus/internal/db/dialect"
@@ -102,25 +97,7 @@ type hub struct {
 	listener listener
 }
 
-// hubs has the hubs by weak pointers to their pools. A program passes the same pool to the constructors
-// of outbox, inbox and transport, and these have nothing else in common.
-var hubs sync.Map
-
-func hubOf(db *sql.DB) *hub {
-	if pool, ok := dbpool.ConnectionsOf(db).ID().(*pgxpool.Pool); ok {
-		return hubAt(pool)
-	}
-	return hubAt(db)
-}
-
-func hubAt[T any](pool *T) *hub {
-	key := any(weak.Make(pool))
-	h, known := hubs.LoadOrStore(key, new(hub))
-	if !known {
-		runtime.AddCleanup(pool, hubs.Delete, key)
-	}
-	return h.(*hub)
-}
+func hubOf(db *sql.DB) *hub { return dbpool.Shared[hub](dbpool.Of(db).Connections()) }
 
 // seriesGap is the time without a failure after which a series of failures is over.
 const seriesGap = time.Minute

@@ -129,7 +129,7 @@ const longestPause = 30 * time.Second
 // run listens until ctx ends, or until it is clear that no hint can arrive.
 func (s *session) run(ctx context.Context) {
 	var failures, yields series
-	room := &reservation{conns: dbpool.ConnectionsOf(s.leader().source())}
+	room := &reservation{conns: dbpool.Of(s.leader().source()).Connections()}
 	defer room.end()
 	for pause, absence := retryPause, firstAbsence; ctx.Err() == nil; {
 		err := s.attempt(ctx, room)

@@ -46,7 +46,7 @@
 
 - promise: A command that changes nothing repairs no sequence.
   file: internal/db/dbschema/check.go
-  old: dbpool.OnlyInspects(db)
+  old: dbpool.Of(db).OnlyInspects()
   new: 'false'
   package: cmd/cli
   test: TestCommandsThatChangeNothingRepairNoSequence
@@ -139,3 +139,19 @@
   new: c.stall.Blocked(v.Cause, 0)
   package: bus
   test: TestEventThatStaysLockedShowsInHealthAfter15Seconds
+
+- promise: The registry of databases forgets a pool that the program has dropped.
+  file: internal/db/dbpool/database.go
+  old: if !raced && pool != nil {
+  new: if raced && false {
+  package: internal/db/dbpool
+  test: TestSharedValueLivesAsLongAsItsPool
+  accept: hang
+
+- promise: What the inboxes of a pool share does not keep the pool in memory.
+  file: internal/db/dbpool/database.go
+  old: w.pointer = weak.Make(value)
+  new: w.pointer = weak.Make(value); c.shared.values.Store(value, nil)
+  package: inbox
+  test: TestInboxesOfOnePoolShareItsSlots
+  accept: hang

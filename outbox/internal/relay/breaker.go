@@ -63,7 +63,7 @@ func (b *breaker) open(probe bool, err error) {
 }
 
 func (b *breaker) logPause(err error) {
-	if db := stall.DatabaseOf(b.transport); db != nil && metFullPool(dbpool.ConnectionsOf(db), err) {
+	if db := stall.DatabaseOf(b.transport); db != nil && metFullPool(dbpool.Of(db).Connections(), err) {
 		b.log.Warn("pool is full, relay paused", "error", errtext.Clean(err), "remedy", stall.FullPoolRemedy)
 		return
 	}

@@ -36,7 +36,7 @@ type dbRetry struct {
 }
 
 func (c *common) newDBRetry(watch *stall.Watch, failure string) dbRetry {
-	return dbRetry{probe: c.database, conns: dbpool.ConnectionsOf(c.cfg.DB), log: c.log, stall: watch, failure: failure}
+	return dbRetry{probe: c.database, conns: dbpool.Of(c.cfg.DB).Connections(), log: c.log, stall: watch, failure: failure}
 }
 
 // failed logs err and returns how long to wait.
