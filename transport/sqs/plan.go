@@ -2,7 +2,6 @@ package sqs
 
 import (
 	"context"
-	"errors"
 	"maps"
 	"path"
 	"strings"
@@ -99,15 +98,6 @@ func (p *planner) GetQueueAttributes(ctx context.Context, in *awssqs.GetQueueAtt
 		maps.Copy(out.Attributes, attrs)
 	}
 	return out, err
-}
-
-// ListQueues passes on this optional method of a client, so that Plan refuses what CreateMissing refuses.
-func (p *planner) ListQueues(ctx context.Context, in *awssqs.ListQueuesInput, opts ...func(*awssqs.Options)) (*awssqs.ListQueuesOutput, error) {
-	client, lists := p.Client.(awssqs.ListQueuesAPIClient)
-	if !lists {
-		return nil, errors.ErrUnsupported
-	}
-	return client.ListQueues(ctx, in, opts...)
 }
 
 func (p *planner) CreateTopic(_ context.Context, in *awssns.CreateTopicInput, _ ...func(*awssns.Options)) (*awssns.CreateTopicOutput, error) {
