@@ -52,10 +52,10 @@ func (b *beginner) admit(ctx context.Context) error {
 	} else if err != nil {
 		return err
 	}
-	if err := swap.Unopened(b.transport, b.Topic.Name()); err != nil {
+	if err := b.transport.Unopened(b.Topic.Name()); err != nil {
 		return err
 	}
-	if b.label == "" && len(b.listers()) > 0 {
+	if b.label == "" && len(b.transport.Listers(b.Topic.Name())) > 0 {
 		if id, err := b.inbox.ID(ctx); err == nil { // otherwise the member does not say which inbox it has
 			b.label = roster.Label(id)
 		}
@@ -123,7 +123,7 @@ func (b *beginner) vanishedGroup(ctx context.Context) (string, error) {
 		if old.Lives {
 			continue
 		}
-		state, err := swap.Inspect(ctx, b.transport, b.Topic.Name(), old.Group)
+		state, err := b.transport.Inspect(ctx, b.Topic.Name(), old.Group)
 		if counted := err == nil && state.Members >= 0; counted && state.Members > 0 || !counted && old.MayLive {
 			continue
 		}
@@ -140,7 +140,7 @@ var errSharedName = errors.New("a process with another inbox has a group of this
 // if the broker does not say.
 func (b *beginner) refuseShared(ctx context.Context) (joined bool, _ error) {
 	joined = true
-	for _, broker := range b.listers() {
+	for _, broker := range b.transport.Listers(b.Topic.Name()) {
 		members, err := broker.Members(ctx, b.Topic.Name(), b.Group)
 		same, other := roster.Compare(members, b.label)
 		switch {
@@ -153,16 +153,6 @@ func (b *beginner) refuseShared(ctx context.Context) (joined bool, _ error) {
 		}
 	}
 	return joined, nil
-}
-
-func (b *beginner) listers() (all []roster.Lister) {
-	used, _ := swap.All(b.transport, b.Topic.Name())
-	for _, t := range used {
-		if l, ok := t.(roster.Lister); ok {
-			all = append(all, l)
-		}
-	}
-	return all
 }
 
 const (

@@ -9,7 +9,6 @@ import (
 
 	"github.com/seambus/seambus/inbox"
 	"github.com/seambus/seambus/internal/flow/outboxlink"
-	"github.com/seambus/seambus/internal/swap"
 )
 
 // background runs the relays and the inbox sweeps while the subscriptions are open.
@@ -39,7 +38,7 @@ func (b *Bus) startBackground(ctx context.Context, hold func(topic string) error
 			report(failed, nil)
 		})
 	}
-	for name, standIn := range swap.StandIns(b.transport) {
+	for name, standIn := range b.transport.Waiting() {
 		start("transport "+name, standIn.Refusal)
 	}
 	for _, box := range b.config.boxes {

@@ -7,11 +7,11 @@ import (
 	"log/slog"
 	"time"
 
+	"github.com/seambus/seambus/internal/broker"
 	"github.com/seambus/seambus/internal/consume"
 	"github.com/seambus/seambus/internal/db/dialect"
 	"github.com/seambus/seambus/internal/flow/roster"
 	"github.com/seambus/seambus/internal/swap"
-	"github.com/seambus/seambus/transport"
 )
 
 // Beginning says with which event a new group begins.
@@ -54,7 +54,7 @@ type sagaTopic interface{ StartsInstances() }
 // concurrent use.
 type beginner struct {
 	*subscription
-	transport transport.Transport
+	transport broker.Transport
 	inbox     consume.Attachment
 	log       *slog.Logger
 	move      *swap.Group
@@ -98,7 +98,7 @@ func (b *beginner) begin(ctx context.Context) error {
 	if err := b.readPast(ctx); err != nil || b.past.Ran {
 		return err
 	}
-	began, err := swap.BeginWithNew(ctx, b.transport, b.Topic.Name(), b.Group)
+	began, err := b.transport.BeginWithNew(ctx, b.Topic.Name(), b.Group)
 	switch unsupported := errors.Is(err, errors.ErrUnsupported); {
 	case unsupported && b.watchers != nil: // earlier events do watchers no harm
 		return nil
@@ -138,19 +138,18 @@ func (b *beginner) warnOfBacklog(ctx context.Context) {
 	}
 	ctx, cancel := context.WithTimeout(ctx, lagPatience)
 	defer cancel()
-	broker := swap.TransportFor(b.transport, b.Topic.Name())
-	switch lagger, counts := broker.(transport.Lagger); {
+	switch {
 	case b.beginning == BeginWithNew && !b.past.Beginning.IsZero():
-		state, err := swap.Inspect(ctx, broker, b.Topic.Name(), b.Group)
+		state, err := b.transport.Inspect(ctx, b.Topic.Name(), b.Group)
 		if err == nil && state.Oldest > time.Since(b.past.Beginning)+clockSlack {
 			b.log.WarnContext(ctx, "group gets events from before its beginning", slog.Time("began", b.past.Beginning), slog.Int64("lag", state.Lag),
 				slog.String("remedy", "the broker may have lost the group's position; see docs/operations/groups.md"))
 		}
-	case b.saga && b.beginning == BeginWithOldest && counts:
+	case b.saga && b.beginning == BeginWithOldest && b.transport.For(b.Topic.Name()).Can(broker.Lag):
 		if past, err := b.inbox.Past(ctx); err != nil || past.Ran {
 			return
 		}
-		if lag, err := lagger.Lag(ctx, b.Topic.Name(), b.Group); err == nil && lag > 0 {
+		if lag, err := b.transport.Lag(ctx, b.Topic.Name(), b.Group); err == nil && lag > 0 {
 			b.log.WarnContext(ctx, "new saga handles earlier events, their deadlines may be over", slog.Int64("lag", lag),
 				slog.String("remedy", "to leave them out, set begin_with: new before a saga's first start; see docs/guide/sagas.md"))
 		}

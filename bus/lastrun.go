@@ -87,11 +87,10 @@ func (b *Bus) hasHandlers(topic string) bool {
 // logLeftEvents warns of events that were accepted before the stop, and end with the transport.
 func (b *Bus) logLeftEvents(ctx context.Context) {
 	for _, s := range b.effective {
-		broker, ok := b.transportOf(s).(transport.Lagger)
-		if !ok || s.copies() || !b.wouldLose(s.Topic.Name()) {
+		if s.copies() || !b.wouldLose(s.Topic.Name()) {
 			continue
 		}
-		if left, err := broker.Lag(ctx, s.Topic.Name(), s.Group); err == nil && left > 0 {
+		if left, err := b.transport.Lag(ctx, s.Topic.Name(), s.Group); err == nil && left > 0 {
 			b.config.logger.WarnContext(ctx, "unhandled events end with the transport, unless they are in an outbox",
 				"topic", s.Topic.Name(), "group", s.Group, "events", left)
 		}

@@ -9,11 +9,10 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/seambus/seambus/internal/broker"
 	"github.com/seambus/seambus/internal/flow/outboxlink"
-	"github.com/seambus/seambus/internal/latestart"
 	"github.com/seambus/seambus/internal/observe/sharedlog"
 	"github.com/seambus/seambus/internal/safetext/errtext"
-	"github.com/seambus/seambus/internal/swap"
 	"github.com/seambus/seambus/transport"
 )
 
@@ -52,7 +51,7 @@ func (b *Bus) open(handlers, copiers *stage) (*opener, []*member, error) {
 	o := &opener{results: make(chan *opening, len(members))}
 	var open []*member
 	for i, m := range members {
-		mayBeLate := b.config.lateSubscriptions && swap.MayBeLate(b.transport, m.Topic.Name())
+		mayBeLate := b.config.lateSubscriptions && b.transport.MayBeLate(m.Topic.Name())
 		switch {
 		case !mayBeLate:
 			open = append(open, m)
@@ -108,7 +107,7 @@ func (l *opening) subscribe(ctx context.Context, log *slog.Logger, failed func()
 		}
 		l.waits.Store(&err)
 		failed()
-		if !latestart.Pause(ctx, attempt) {
+		if !broker.Pause(ctx, attempt) {
 			return err
 		}
 	}
@@ -116,7 +115,7 @@ func (l *opening) subscribe(ctx context.Context, log *slog.Logger, failed func()
 
 // awaitFirstAttempts gives a broker the time to refuse a subscription before the process is ready.
 func (o *opener) awaitFirstAttempts(ctx context.Context) {
-	patience := time.NewTimer(latestart.Patience)
+	patience := time.NewTimer(broker.Patience)
 	defer patience.Stop()
 	for _, l := range o.late {
 		select {

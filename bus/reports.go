@@ -5,6 +5,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/seambus/seambus/internal/broker"
 	"github.com/seambus/seambus/internal/consume"
 	"github.com/seambus/seambus/internal/private"
 	"github.com/seambus/seambus/transport"
@@ -31,9 +32,8 @@ const stallsEvery = 10 * time.Second
 
 // reportStalls adds the stalls of a transport to the report of s, until ctx ends. It returns at once
 // if the transport can tell its lag, because the status then sees that the group stands still.
-func reportStalls(ctx context.Context, s *subscription, t transport.Transport) {
-	reporter, reports := t.(transport.Reporter)
-	if _, hasLag := t.(transport.Inspector); hasLag || !reports {
+func reportStalls(ctx context.Context, s *subscription, t broker.Transport) {
+	if t.Can(broker.Inspect) || !t.Can(broker.Incidents) {
 		return
 	}
 	for tick := time.Tick(stallsEvery); ; {
@@ -43,7 +43,7 @@ func reportStalls(ctx context.Context, s *subscription, t transport.Transport) {
 		case <-tick:
 		}
 		var cause error
-		for _, i := range reporter.Incidents() {
+		for _, i := range t.Incidents() {
 			if i.Kind == transport.Stall && i.Topic == s.Topic.Name() && i.Group == s.Group {
 				cause = i.Err
 			}
@@ -55,8 +55,8 @@ func reportStalls(ctx context.Context, s *subscription, t transport.Transport) {
 func (b *Bus) startHeartbeats(ctx context.Context, bg *background) {
 	for _, s := range b.effective {
 		var local transport.Inspector
-		if t, ok := b.transportOf(s).(transport.InProcess); ok && t.Broker() != nil {
-			local, _ = b.transportOf(s).(transport.Inspector)
+		if t := b.transportOf(s); t.Broker() != nil && t.Can(broker.Inspect) {
+			local = t
 		}
 		if in := s.Settings.Inbox; in != nil && b.config.heartbeat {
 			bg.wg.Go(func() { private.Of(in).Heartbeat(ctx, in, s.Topic.Name(), s.Group, local) })

@@ -17,7 +17,6 @@ import (
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/internal/consume"
 	"github.com/seambus/seambus/internal/store/watchstore"
-	"github.com/seambus/seambus/transport"
 )
 
 // Watch calls fn in each process of the service, for each event of type E that is published after the
@@ -126,15 +125,10 @@ func (s *subscription) becomeCopier(b *Bus) {
 		s.errs = append(s.errs, errors.New("bus.Watch needs a database, through which each process gets the events: "+
 			"add the key inbox to the configuration file, or use bus.WithInbox"))
 	}
-	if b.config.source == "" && !b.brokerIsLocal() {
+	if b.config.source == "" && b.transport.Broker() == nil {
 		s.errs = append(s.errs, errors.New("bus.Watch needs the name of the service, because each service has its own group: "+
 			"add the key service to the configuration file, or use bus.WithSource"))
 	}
-}
-
-func (b *Bus) brokerIsLocal() bool {
-	local, ok := b.transport.(transport.InProcess)
-	return ok && local.Broker() != nil
 }
 
 // WithOneMachine says that all processes of the service run on one machine, and open the same SQLite file
@@ -157,7 +151,7 @@ func (b *Bus) openFeeds(ctx context.Context, members []*member) (feeds *watch.Fe
 			continue
 		}
 		if feeds == nil {
-			if feeds, err = watch.Open(ctx, m.Settings.Inbox.DB(), m.beginner.inbox.Migrates, b.config.logger, b.transportIncidents); err != nil {
+			if feeds, err = watch.Open(ctx, m.Settings.Inbox.DB(), m.beginner.inbox.Migrates, b.config.logger, b.transport.Incidents); err != nil {
 				return nil, err
 			}
 		}
@@ -176,11 +170,4 @@ func (b *Bus) openFeeds(ctx context.Context, members []*member) (feeds *watch.Fe
 		m.Copier, m.Settings.Middleware = dispatch.MessageHandler(feed.Copy), []message.HandlerMiddleware{feed.Guard}
 	}
 	return feeds, nil
-}
-
-func (b *Bus) transportIncidents() []transport.Incident {
-	if t, ok := b.transport.(transport.Reporter); ok {
-		return t.Incidents()
-	}
-	return nil
 }

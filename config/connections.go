@@ -5,9 +5,9 @@ import (
 	"fmt"
 	"sync"
 
+	"github.com/seambus/seambus/internal/broker"
 	"github.com/seambus/seambus/internal/db/dbpool"
 	"github.com/seambus/seambus/internal/db/dialect"
-	"github.com/seambus/seambus/internal/swap"
 	"github.com/seambus/seambus/transport"
 )
 
@@ -18,7 +18,7 @@ import (
 type poolUsage struct {
 	mu         sync.Mutex
 	sizes      []poolSize
-	transports map[string]map[string]broker // by database and name
+	transports map[string]map[string]namedTransport // by database and name
 }
 
 // poolSize describes the pool of one database.
@@ -44,14 +44,14 @@ func (u *poolUsage) addPool(c *Config, database string, d dialect.Dialect, db *s
 }
 
 // addTransport notes that a transport has asked for a database.
-func (u *poolUsage) addTransport(database string, b broker) {
+func (u *poolUsage) addTransport(database string, b namedTransport) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	if u.transports == nil {
-		u.transports = make(map[string]map[string]broker)
+		u.transports = make(map[string]map[string]namedTransport)
 	}
 	if u.transports[database] == nil {
-		u.transports[database] = make(map[string]broker)
+		u.transports[database] = make(map[string]namedTransport)
 	}
 	u.transports[database][b.name] = b
 }
@@ -71,7 +71,7 @@ func (u *poolUsage) demand(c *Config, p poolSize, subs []transport.Subscription)
 	for _, b := range u.transports[p.database] {
 		n := 0
 		for _, sub := range subs {
-			if swap.Route(c.Route(sub.Topic)).Uses(b.name) {
+			if broker.Route(c.Route(sub.Topic)).Uses(b.name) {
 				n++
 			}
 		}

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/seambus/seambus/internal/swap"
+	"github.com/seambus/seambus/internal/broker"
 	"github.com/seambus/seambus/transport"
 )
 
@@ -37,11 +37,7 @@ func Create(ctx context.Context, cfg *Config, drivers ...transport.Driver) (Find
 }
 
 // create creates what the configuration needs on one broker.
-func (x *examination) create(ctx context.Context, b broker) error {
-	creator, ok := b.Settings.(transport.Creator)
-	if !ok {
-		return fmt.Errorf("the driver of %s cannot create topics or queues: use the broker's own tools", b.Settings.Scheme())
-	}
+func (x *examination) create(ctx context.Context, b namedTransport) error {
 	needs := x.needsToCreate(b)
 	needs.Found = func(text string) { x.fine(text, b.path...) }
 	addTo := func(list *[]Seen) func(string) {
@@ -74,14 +70,14 @@ func (x *examination) create(ctx context.Context, b broker) error {
 			_ = db.Close() // the error does not matter, because all changes are committed
 		}
 	}()
-	return creator.CreateMissing(ctx, needs)
+	return b.settings().CreateMissing(ctx, needs)
 }
 
 // needsToCreate returns what the configuration names on one broker.
-func (x *examination) needsToCreate(b broker) transport.Needs {
+func (x *examination) needsToCreate(b namedTransport) transport.Needs {
 	needs := x.config.needsOf(b)
 	for _, topic := range slices.Sorted(maps.Keys(x.config.Topics)) {
-		if swap.Route(x.config.Route(topic)).Uses(b.name) {
+		if broker.Route(x.config.Route(topic)).Uses(b.name) {
 			needs.Publishes = append(needs.Publishes, topic)
 		}
 	}
@@ -108,9 +104,9 @@ func (internals) Plan(ctx context.Context, cfg *Config) (map[string][]transport.
 	return all, x.found.Warnings, nil
 }
 
-func (x *examination) plan(ctx context.Context, b broker) ([]transport.Resource, error) {
-	planner, ok := b.Settings.(transport.Planner)
-	if !ok {
+func (x *examination) plan(ctx context.Context, b namedTransport) ([]transport.Resource, error) {
+	planner := b.settings().Planner()
+	if planner == nil {
 		return nil, fmt.Errorf("the driver of %s cannot tell what it would create: use the broker's own tools", b.Settings.Scheme())
 	}
 	needs := x.needsToCreate(b)

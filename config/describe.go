@@ -1,18 +1,14 @@
 package config
 
 import (
-	"errors"
 	"fmt"
 	"maps"
 	"slices"
-
-	"github.com/ThreeDotsLabs/watermill/message"
 
 	"github.com/seambus/seambus/bus"
 	"github.com/seambus/seambus/bus/wiring"
 	"github.com/seambus/seambus/internal/db/dbschema"
 	"github.com/seambus/seambus/internal/db/dialect"
-	"github.com/seambus/seambus/transport"
 )
 
 // Describe returns the components that the file configures. It opens no connection. Handlers are
@@ -63,35 +59,3 @@ func tables(set, prefix string) []string {
 	names, _ := dbschema.TableNames(set, prefix) // an invalid prefix is reported elsewhere
 	return names
 }
-
-// sketch is a transport that can only be described.
-type sketch struct{ Transport }
-
-func (sketch) Publisher() message.Publisher { return nil }
-
-func (sketch) Subscriber(transport.SubscriberConfig) (transport.Subscriber, error) {
-	return nil, errors.New("config: a description cannot run")
-}
-
-func (s sketch) Capabilities() transport.Capabilities {
-	if p, ok := s.Settings.(transport.Promiser); ok {
-		return p.Capabilities()
-	}
-	return transport.Capabilities{Name: s.Name, Durable: true} // Open checks what the transport really supports
-}
-
-func (s sketch) Locate(topic, group string) string {
-	if l, ok := s.Settings.(transport.Locator); ok {
-		return l.Locate(topic, group)
-	}
-	return ""
-}
-
-func (s sketch) Names() (topics, groups map[string]string) {
-	if n, ok := s.Settings.(transport.Namer); ok {
-		return n.Names()
-	}
-	return nil, nil
-}
-
-func (sketch) Close() error { return nil }

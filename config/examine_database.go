@@ -114,7 +114,7 @@ func (l Link) untouched() Link {
 func (x *examination) messagesFit(room dbschema.Room, name string) {
 	limit := 0
 	for _, b := range x.config.brokers() {
-		limit = max(limit, sketch{b.Transport}.Capabilities().Limits.MessageBytes)
+		limit = max(limit, b.settings().Capabilities().Limits.MessageBytes)
 	}
 	if room.Statement > 0 && len(x.config.stores(name)) > 0 && limit > room.Statement {
 		x.wrong(fmt.Errorf("max_allowed_packet is %d bytes, the transport's messages may have %d: raise it on the server", room.Statement, limit),

@@ -13,6 +13,7 @@ import (
 
 	"github.com/seambus/seambus/config/internal/file"
 	"github.com/seambus/seambus/inbox"
+	"github.com/seambus/seambus/internal/broker"
 	"github.com/seambus/seambus/internal/db/dbpool"
 	"github.com/seambus/seambus/internal/db/dbschema"
 	"github.com/seambus/seambus/internal/db/dialect"
@@ -22,7 +23,6 @@ import (
 	"github.com/seambus/seambus/internal/store/sagastore"
 	"github.com/seambus/seambus/internal/store/watchstore"
 	"github.com/seambus/seambus/internal/swap"
-	"github.com/seambus/seambus/transport"
 )
 
 // store checks the tables of an outbox or the inbox.
@@ -215,7 +215,7 @@ func (x *examination) plainSagas(ctx context.Context, d dialect.Dialect, db *sql
 // replacedTransport warns if the file's only transport is not of the kind that the relay or a group has stored.
 // `seambus swap status` judges a change with named transports.
 func (x *examination) replacedTransport(ctx context.Context, d dialect.Dialect, db *sql.DB, at store) error {
-	kind := swap.Kind(sketch{x.config.Transport}, "")
+	kind := swap.Kind(broker.Of(broker.SettingsOf(x.config.Transport.Settings)), "")
 	if x.config.routed() || kind == "" {
 		return nil
 	}
@@ -252,8 +252,7 @@ func (x *examination) storedBrokers(ctx context.Context, d dialect.Dialect, db *
 // waitingTopics reports events that wait in an outbox for a topic to which the transport cannot publish, such
 // as one without a queue on SQS. The file does not name a program's topics, but its outbox does.
 func (x *examination) waitingTopics(ctx context.Context, db *sql.DB, box store) error {
-	checks := func(b broker) bool { _, ok := b.Settings.(transport.NeedsChecker); return ok }
-	brokers := slices.DeleteFunc(x.config.brokers(), func(b broker) bool { return !checks(b) })
+	brokers := slices.DeleteFunc(x.config.brokers(), func(b namedTransport) bool { return !b.settings().ChecksNeeds() })
 	if len(brokers) == 0 || !x.config.Outboxes[box.path[1]].relays() {
 		return nil
 	}
@@ -275,8 +274,8 @@ func (x *examination) waitingTopics(ctx context.Context, db *sql.DB, box store) 
 		for _, b := range brokers {
 			needs := x.config.needsOf(b)
 			needs.Publishes, needs.Relays = []string{topic}, false
-			err := b.Settings.(transport.NeedsChecker).CheckNeeds(needs)
-			if err != nil && swap.Route(x.config.Route(topic)).Uses(b.name) {
+			err := b.settings().CheckNeeds(needs)
+			if err != nil && broker.Route(x.config.Route(topic)).Uses(b.name) {
 				x.wrong(fmt.Errorf("events of topic %q wait in the outbox %s: %w", topic, box.path[1], err), b.path...)
 			}
 		}
@@ -285,9 +284,9 @@ func (x *examination) waitingTopics(ctx context.Context, db *sql.DB, box store) 
 }
 
 // recordedFor returns the topics that waitingTopics has found, and that use b.
-func (x *examination) recordedFor(b broker) []string {
+func (x *examination) recordedFor(b namedTransport) []string {
 	x.databases.Wait()
-	return slices.DeleteFunc(slices.Clone(x.recorded), func(topic string) bool { return !swap.Route(x.config.Route(topic)).Uses(b.name) })
+	return slices.DeleteFunc(slices.Clone(x.recorded), func(topic string) bool { return !broker.Route(x.config.Route(topic)).Uses(b.name) })
 }
 
 // unreadTopics warns of each topic of an outbox that no group has read on the transport memory. The file need
@@ -295,7 +294,7 @@ func (x *examination) recordedFor(b broker) []string {
 func (x *examination) unreadTopics(ctx context.Context, d dialect.Dialect, db *sql.DB, box store) error {
 	c := x.config
 	besideInbox := c.Inbox != nil && c.database(c.Inbox.Database) == box.database
-	if !besideInbox || c.routed() || swap.Kind(sketch{c.Transport}, "") != "" || !c.Outboxes[box.path[1]].relays() {
+	if !besideInbox || c.routed() || swap.Kind(broker.Of(broker.SettingsOf(c.Transport.Settings)), "") != "" || !c.Outboxes[box.path[1]].relays() {
 		return nil
 	}
 	groups, err := inboxstore.NewRoutes(db, d).Brokers(ctx)

@@ -51,7 +51,7 @@ func (in *inner) reloadLink(l Link, text string, trusted bool, key string) func(
 
 // reloadTransport returns the function for [transport.Needs] Reload, or nil if the configuration
 // refers to no file.
-func (c *Config) reloadTransport(b broker) func() transport.Settings {
+func (c *Config) reloadTransport(b namedTransport) func() transport.Settings {
 	in := c.in()
 	if !in.file.Files {
 		return nil

@@ -6,8 +6,8 @@ import (
 	"strings"
 
 	"github.com/seambus/seambus/config/internal/file"
+	"github.com/seambus/seambus/internal/broker"
 	"github.com/seambus/seambus/internal/store/watchstore"
-	"github.com/seambus/seambus/internal/swap"
 )
 
 // WithoutHandlers says that this process runs no handlers and no sagas, as a web process beside a
@@ -50,7 +50,7 @@ func (s *Stack) mayRelay() bool {
 	for _, name := range slices.Sorted(maps.Keys(c.Subscriptions)) {
 		topic, group, _ := strings.Cut(name, "/")
 		switch {
-		case c.in().role.runs(c.Service, group) || swap.TransportFor(s.routes, topic).Capabilities().Durable:
+		case c.in().role.runs(c.Service, group) || broker.Of(s.routes).For(topic).Capabilities().Durable:
 		case c.watches(topic, group):
 			s.Logger().Warn("watchers in other processes miss the events that this one publishes", "topic", topic,
 				"remedy", "use a transport that connects processes, such as sql, or let this process watch too")

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/seambus/seambus/config/internal/file"
+	"github.com/seambus/seambus/internal/broker"
 	"github.com/seambus/seambus/internal/db/dialect"
 	"github.com/seambus/seambus/internal/swap"
 	"github.com/seambus/seambus/transport"
@@ -26,33 +27,35 @@ func (c *Config) Route(topic string) route.Topic {
 	return route.Topic{Transport: c.Transport.Name}
 }
 
-// broker is a transport with its name and its place in the file.
-type broker struct {
+// namedTransport is a transport with its name and its place in the file.
+type namedTransport struct {
 	Transport
 	name string
 	path []string
 }
 
+func (b namedTransport) settings() broker.Settings { return broker.SettingsOf(b.Settings) }
+
 // brokers returns all transports.
-func (c *Config) brokers() (all []broker) {
+func (c *Config) brokers() (all []namedTransport) {
 	if c.in().file.Fallback == "" {
-		all = append(all, broker{c.Transport, c.Transport.Name, []string{"transport"}})
+		all = append(all, namedTransport{c.Transport, c.Transport.Name, []string{"transport"}})
 	}
 	for _, name := range slices.Sorted(maps.Keys(c.Transports)) {
-		all = append(all, broker{c.Transports[name], name, []string{"transports", name}})
+		all = append(all, namedTransport{c.Transports[name], name, []string{"transports", name}})
 	}
 	return all
 }
 
 // logBroker returns the transport that keeps its messages in a database. The settings are nil if no
 // transport does.
-func (c *Config) logBroker() (broker, logSettings) {
+func (c *Config) logBroker() (namedTransport, logSettings) {
 	for _, b := range c.brokers() {
 		if s, ok := b.Settings.(logSettings); ok {
 			return b, s
 		}
 	}
-	return broker{}, nil
+	return namedTransport{}, nil
 }
 
 func (c *Config) routed() bool { return len(c.Transports)+len(c.Topics) > 0 }
@@ -69,14 +72,14 @@ func (c *Config) combine(all map[string]transport.Transport) (transport.Transpor
 func (c *Config) sketched() (transport.Transport, error) {
 	all := make(map[string]transport.Transport)
 	for _, b := range c.brokers() {
-		all[b.name] = sketch{b.Transport}
+		all[b.name] = b.settings()
 	}
 	return c.combine(all)
 }
 
 // needsOf returns the part of the needs that concerns one transport.
-func (c *Config) needsOf(b broker) transport.Needs {
-	elsewhere := func(topic string) bool { return !swap.Route(c.Route(topic)).Uses(b.name) }
+func (c *Config) needsOf(b namedTransport) transport.Needs {
+	elsewhere := func(topic string) bool { return !broker.Route(c.Route(topic)).Uses(b.name) }
 	needs := c.needs()
 	needs.Subscriptions = slices.DeleteFunc(needs.Subscriptions, func(s transport.Subscription) bool { return elsewhere(s.Topic) })
 	needs.Publishes = slices.DeleteFunc(slices.Clone(needs.Publishes), elsewhere)
@@ -92,11 +95,11 @@ func (c *Config) checkRoutes() {
 	for _, b := range c.brokers() {
 		_, taken := caps[b.name]
 		_, isLog := b.Settings.(logSettings)
-		switch caps[b.name] = (sketch{b.Transport}).Capabilities(); {
+		switch caps[b.name] = b.settings().Capabilities(); {
 		case taken:
 			c.wrong("has the name of the default transport", "choose another name, or write transport: "+file.Printable(b.name), b.path...)
-		case c.routed() && b.Name != "" && !swap.ValidName(b.name):
-			c.wrong(file.Shown(b.name)+" is not a valid name", swap.NameRule, b.path...)
+		case c.routed() && b.Name != "" && !broker.ValidName(b.name):
+			c.wrong(file.Shown(b.name)+" is not a valid name", broker.NameRule, b.path...)
 		case isLog && b.name != log.name:
 			c.wrong("is a second transport "+b.Name, "keep one", b.path...)
 		}
@@ -109,7 +112,7 @@ func (c *Config) checkRoutes() {
 		if t.Force {
 			c.warn("turns off the checks of a change of broker", "remove it after one deployment", "topics", topic, "force")
 		}
-		for _, e := range swap.Route(t).Check(caps) {
+		for _, e := range broker.Route(t).Check(caps) {
 			if c.in().file.Has("topics", topic, e.Key) && !c.hidesDefaultName() { // a missing key is reported elsewhere
 				c.wrong(c.in().file.Scrub(e.Problem), e.Remedy, "topics", topic, e.Key)
 			}
@@ -124,15 +127,14 @@ func (c *Config) checkRoutes() {
 
 // warnOfUnprefixedNames warns of listed names, to which a transport does not add its prefix. Environments
 // that share a broker and a file would share these topics and groups.
-func (c *Config) warnOfUnprefixedNames(b broker) {
+func (c *Config) warnOfUnprefixedNames(b namedTransport) {
 	path := slices.Concat(b.path, []string{b.Name, "prefix"})
-	n, ok := b.Settings.(transport.Namer)
-	if !ok || !c.in().file.Has(path...) {
+	if !c.in().file.Has(path...) {
 		return
 	}
 	prefix := c.in().file.Value(path...)
 	var shared []string
-	topics, groups := n.Names()
+	topics, groups := b.settings().Names()
 	for _, name := range slices.Concat(slices.Collect(maps.Values(topics)), slices.Collect(maps.Values(groups))) {
 		if !strings.Contains(name, prefix) && !strings.Contains(name, "*") {
 			shared = append(shared, name)
@@ -146,10 +148,10 @@ func (c *Config) warnOfUnprefixedNames(b broker) {
 
 // checkTopicOptions checks the options of each subscription against the transport of its topic.
 func (c *Config) checkTopicOptions(t transport.Transport) []Problem {
-	problems := c.checkOptions(swap.TransportFor(t, "").Capabilities(), func(topic string) bool { return c.Topics[topic].Transport == "" })
+	problems := c.checkOptions(broker.Of(t).For("").Capabilities(), func(topic string) bool { return c.Topics[topic].Transport == "" })
 	for name := range c.Subscriptions {
 		if topic, _, _ := strings.Cut(name, "/"); c.Topics[topic].Transport != "" {
-			problems = append(problems, c.checkOptions(swap.TransportFor(t, topic).Capabilities(), func(other string) bool { return other == topic })...)
+			problems = append(problems, c.checkOptions(broker.Of(t).For(topic).Capabilities(), func(other string) bool { return other == topic })...)
 		}
 	}
 	return problems
@@ -160,7 +162,7 @@ func (c *Config) checkTopicOptions(t transport.Transport) []Problem {
 // removes the keys transports and topics.
 func (s *Stack) keepRoutes(ctx context.Context) (problems []Problem) {
 	c, known := s.config, false
-	if s.routes = s.transport; c.routed() || !s.transport.Capabilities().Durable || !swap.ValidName(c.Transport.Name) {
+	if s.routes = s.transport; c.routed() || !s.transport.Capabilities().Durable || !broker.ValidName(c.Transport.Name) {
 		return nil
 	}
 	for name, db := range s.databases {

@@ -7,8 +7,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/seambus/seambus/internal/broker"
 	"github.com/seambus/seambus/internal/db/dialect"
-	"github.com/seambus/seambus/internal/latestart"
 	"github.com/seambus/seambus/internal/safetext/errtext"
 	"github.com/seambus/seambus/transport"
 )
@@ -32,13 +32,12 @@ func (c *Config) lateDatabase() string {
 func (s *Stack) startStandIns(ctx context.Context) map[string]transport.Transport {
 	started := make(map[string]transport.Transport)
 	for _, b := range s.config.brokers() {
-		promiser, ok := b.Settings.(transport.Promiser)
 		_, isLog := b.Settings.(logSettings)
 		database := s.config.lateDatabase()
 		switch {
 		case isLog && database != "":
 			s.usage.addTransport(database, b) // now, because the pools are checked before it may be open
-		case !ok || isLog || !latestart.Applies(promiser.Capabilities()):
+		case !b.settings().Promises() || isLog || !broker.HasOwnServer(b.settings().Capabilities()):
 			continue
 		}
 		open := func(ctx context.Context, answered func()) (transport.Transport, error) {
@@ -47,13 +46,13 @@ func (s *Stack) startStandIns(ctx context.Context) map[string]transport.Transpor
 			}
 			return s.attempt(ctx, b, func(string) { answered() })
 		}
-		started[b.name] = latestart.Start(ctx, sketch{b.Transport}, s.Logger().With("transport", b.name), open)
+		started[b.name] = broker.StartLate(ctx, b.settings(), s.Logger().With("transport", b.name), open)
 	}
 	return started
 }
 
 // attemptLog is like attempt, for a transport in a database that has not answered yet.
-func (s *Stack) attemptLog(ctx context.Context, b broker, database string, answered func()) (t transport.Transport, err error) {
+func (s *Stack) attemptLog(ctx context.Context, b namedTransport, database string, answered func()) (t transport.Transport, err error) {
 	if err = dialect.Reach(ctx, s.databases[database]); err == nil {
 		answered()
 		t, err = s.attempt(ctx, b, nil)
@@ -67,13 +66,13 @@ func (s *Stack) attemptLog(ctx context.Context, b broker, database string, answe
 }
 
 // attempt opens a transport with new settings, because settings may be opened only once.
-func (s *Stack) attempt(ctx context.Context, b broker, found func(string)) (transport.Transport, error) {
+func (s *Stack) attempt(ctx context.Context, b namedTransport, found func(string)) (transport.Transport, error) {
 	fresh, err := s.config.reread(nil)
 	if err != nil { // a file of secrets may be missing while it is replaced
 		return nil, fmt.Errorf("%w: %w", transport.ErrUnreachable, err)
 	}
 	all := fresh.brokers()
-	i := slices.IndexFunc(all, func(now broker) bool { return now.name == b.name && now.Name == b.Name })
+	i := slices.IndexFunc(all, func(now namedTransport) bool { return now.name == b.name && now.Name == b.Name })
 	if i < 0 {
 		return nil, errors.New("the configuration names another transport now: restart the program to use it")
 	}
@@ -95,11 +94,11 @@ func (e scrubbedError) Error() string { return e.text }
 func (e scrubbedError) Unwrap() error { return e.cause }
 
 // awaitBroker returns the real transport, or the stand-in if the broker is unreachable.
-func (s *Stack) awaitBroker(ctx context.Context, began time.Time, b broker, standIn *latestart.Transport) (transport.Transport, error) {
+func (s *Stack) awaitBroker(ctx context.Context, began time.Time, b namedTransport, standIn *broker.Late) (transport.Transport, error) {
 	err := standIn.Await(ctx, began)
 	switch {
 	case err == nil:
-		return latestart.Real(standIn), nil
+		return broker.Of(standIn).Opened().Public(), nil
 	case ctx.Err() != nil:
 		return nil, errors.Join(ctx.Err(), err)
 	case !errors.Is(err, transport.ErrUnreachable):

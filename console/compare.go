@@ -7,12 +7,11 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/seambus/seambus/internal/broker"
 	"github.com/seambus/seambus/internal/db/dialect"
-	"github.com/seambus/seambus/internal/latestart"
 	"github.com/seambus/seambus/internal/nilcheck"
 	"github.com/seambus/seambus/internal/ops/system"
 	"github.com/seambus/seambus/internal/store/outboxstore"
-	"github.com/seambus/seambus/internal/swap"
 	"github.com/seambus/seambus/transport"
 )
 
@@ -40,7 +39,7 @@ func sourcesOf(services []Service) (all sources) {
 func (s *Service) source() *system.Source {
 	to := &system.Source{
 		Name: s.Name, File: s.Name, Declared: slices.Clone(s.Subscriptions), Retired: slices.Clone(s.Retired),
-		Route:     func(string) swap.Route { return swap.Route{Transport: "default"} },
+		Route:     func(string) broker.Route { return broker.Route{Transport: "default"} },
 		Databases: make(map[string]func(context.Context) (system.Database, error)),
 		Brokers:   make(map[string]func(context.Context) (system.Broker, error)),
 	}
@@ -57,9 +56,9 @@ func (s *Service) source() *system.Source {
 		to.Outboxes = append(to.Outboxes, system.OutboxSource{Tables: tables(db, dialect.SetOutbox, prefix), Name: op.Name(), Relays: true})
 	}
 	only, _ := s.Broker.(transport.Transport)
-	transports := map[string]transport.Transport{"default": only}
-	if r, ok := only.(*swap.Router); ok && r != nil {
-		transports, to.Route = r.Transports(), r.Route
+	transports := map[string]broker.Transport{"default": broker.Of(only)}
+	if r := broker.Of(only).Routes(); r != nil {
+		transports, to.Route = broker.Of(only).Parts(), r.Route
 	}
 	for name, t := range transports {
 		to.Brokers[name] = func(context.Context) (system.Broker, error) { return brokerOf(t) }
@@ -67,13 +66,13 @@ func (s *Service) source() *system.Source {
 	return to
 }
 
-func brokerOf(t transport.Transport) (system.Broker, error) {
-	if nilcheck.IsNil(t) {
+func brokerOf(t broker.Transport) (system.Broker, error) {
+	if nilcheck.IsNil(t.Public()) {
 		return system.Broker{}, errors.New("set the service's Broker to its transport")
 	}
-	b := system.Broker{Kind: t.Capabilities().Name, Transport: latestart.Real(t)}
-	if local, ok := t.(transport.InProcess); ok && local.Broker() != nil {
-		b.Process = fmt.Sprintf("%p", local.Broker())
+	b := system.Broker{Kind: t.Capabilities().Name, Transport: t}
+	if local := t.Broker(); local != nil {
+		b.Process = fmt.Sprintf("%p", local)
 	}
 	return b, nil
 }

@@ -10,11 +10,11 @@ import (
 	"github.com/ThreeDotsLabs/watermill/message"
 
 	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/internal/broker"
 	"github.com/seambus/seambus/internal/events/fate"
 	"github.com/seambus/seambus/internal/events/metadata"
 	"github.com/seambus/seambus/internal/flow/together"
 	"github.com/seambus/seambus/internal/safetext/errtext"
-	"github.com/seambus/seambus/internal/swap"
 	"github.com/seambus/seambus/transport"
 )
 
@@ -28,13 +28,12 @@ func (in *inboxTables) peek(ctx context.Context, s *search) error {
 			if !s.coversTopic(sub.Topic) || slices.Contains(s.Retired, sub) {
 				continue
 			}
-			used, _ := swap.All(service.Transport, sub.Topic)
-			for _, t := range used {
-				switch broker, ok := t.(transport.Peeker); {
-				case isLog(t), t == nil && len(service.Logs) > 0:
-				case ok:
-					peeks = append(peeks, peek{broker: broker, sub: sub})
-				case t == nil || t.Capabilities().Durable:
+			for _, t := range broker.Of(service.Transport).Each(sub.Topic) {
+				switch {
+				case isLog(t), !t.Exists() && len(service.Logs) > 0:
+				case t.Can(broker.Peek):
+					peeks = append(peeks, peek{broker: t, sub: sub})
+				case !t.Exists() || t.Capabilities().Durable:
 					s.unseen = append(s.unseen, sub)
 				}
 			}
@@ -106,37 +105,36 @@ func (s *search) describeBrokers(ctx context.Context) (all []string) {
 	return slices.Compact(all)
 }
 
-func describeTopic(ctx context.Context, service *Service, topic string) (all []string) {
-	used, others := swap.All(service.Transport, topic)
-	for _, t := range used {
+func describeTopic(ctx context.Context, service *Service, topic string) (texts []string) {
+	all := broker.Of(service.Transport)
+	for _, t := range all.Each(topic) {
 		text := "the transport sql keeps nothing of the content of erased events"
-		if !isLog(t) && (t != nil || len(service.Logs) == 0) {
+		if !isLog(t) && (t.Exists() || len(service.Logs) == 0) {
 			text = describeBroker(ctx, t, topic)
 		}
-		all = append(all, fmt.Sprintf("topic %q: %s", topic, text))
+		texts = append(texts, fmt.Sprintf("topic %q: %s", topic, text))
 	}
-	for _, t := range others {
+	for _, t := range all.Unused(topic) {
 		if caps := t.Capabilities(); caps.Durable && !isLog(t) {
-			all = append(all, fmt.Sprintf("topic %q: it is unknown whether %s has carried the topic earlier, and still has copies", topic, caps.Name))
+			texts = append(texts, fmt.Sprintf("topic %q: it is unknown whether %s has carried the topic earlier, and still has copies", topic, caps.Name))
 		}
 	}
-	return all
+	return texts
 }
 
-func describeBroker(ctx context.Context, t transport.Transport, topic string) string {
+func describeBroker(ctx context.Context, t broker.Transport, topic string) string {
 	const unknown = "it is unknown what the broker still has, and for how long: "
-	broker, ok := t.(transport.Retainer)
 	switch {
-	case t == nil:
+	case !t.Exists():
 		return unknown + "there is no connection"
 	case !t.Capabilities().Durable:
 		return "the broker is in memory, and may have copies until its process ends"
-	case !ok:
+	case !t.Can(broker.Retention):
 		return unknown + "it does not report a retention"
 	}
 	ctx, cancel := context.WithTimeout(ctx, retentionTimeout)
 	defer cancel()
-	switch kept, err := broker.Retention(ctx, topic); {
+	switch kept, err := t.Retention(ctx, topic); {
 	case err != nil:
 		return unknown + errtext.Clean(err)
 	case kept < 0:

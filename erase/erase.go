@@ -26,12 +26,13 @@ import (
 	"database/sql"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 
 	"github.com/seambus/seambus/inbox"
+	"github.com/seambus/seambus/internal/broker"
 	"github.com/seambus/seambus/internal/db/dialect"
 	"github.com/seambus/seambus/internal/events/metadata"
-	"github.com/seambus/seambus/internal/swap"
 	"github.com/seambus/seambus/transport"
 )
 
@@ -161,7 +162,7 @@ func checkServices(services []Service) error {
 			}
 			errs = append(errs, dialect.CheckPrefix(cmp.Or(t.Prefix, dialect.DefaultPrefix)))
 		}
-		if used, others := swap.All(s.Transport, ""); len(s.Logs) == 0 && slices.ContainsFunc(append(used, others...), isLog) {
+		if len(s.Logs) == 0 && slices.ContainsFunc(slices.Collect(maps.Values(broker.Of(s.Transport).Parts())), isLog) {
 			errs = append(errs, fmt.Errorf("service %q: it has the transport sql: name its tables in Logs", s.Name))
 		}
 	}

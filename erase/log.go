@@ -11,13 +11,13 @@ import (
 	"github.com/ThreeDotsLabs/watermill/message"
 
 	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/internal/broker"
 	"github.com/seambus/seambus/internal/db/dialect"
 	"github.com/seambus/seambus/internal/events/fate"
 	"github.com/seambus/seambus/internal/events/header"
 	"github.com/seambus/seambus/internal/events/metadata"
 	"github.com/seambus/seambus/internal/safetext/errtext"
 	"github.com/seambus/seambus/internal/store/scan"
-	"github.com/seambus/seambus/transport"
 )
 
 // The row of an erased message stays, because positions have no gaps. The transport skips it. It
@@ -48,7 +48,7 @@ type reader struct {
 	group string
 }
 
-func isLog(t transport.Transport) bool { return t != nil && t.Capabilities().Name == "sql" }
+func isLog(t broker.Transport) bool { return t.Capabilities().Name == "sql" }
 
 func (l *logTables) read(ctx context.Context, s *search) error {
 	l.readers, l.rows = nil, make(map[*item][]position)

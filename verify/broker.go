@@ -11,6 +11,7 @@ import (
 	"github.com/ThreeDotsLabs/watermill/message"
 
 	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/internal/broker"
 	"github.com/seambus/seambus/internal/db/dialect"
 	"github.com/seambus/seambus/internal/events/header"
 	"github.com/seambus/seambus/internal/safetext/errtext"
@@ -41,15 +42,15 @@ func noAnswer(err error) answer { return answer{doubt: "the broker cannot be ask
 
 // askBroker removes the suspects that the broker still has for the group.
 func (c *comparison) askBroker(ctx context.Context) answer {
-	t := swap.TransportFor(c.service.Transport, c.Topic)
-	if t == nil {
+	t := broker.Of(c.service.Transport).For(c.Topic)
+	if !t.Exists() {
 		return answer{doubt: "the broker cannot be asked: there is no connection"}
 	}
 	if err := c.skippedStep(ctx); err != nil {
 		return answer{doubt: "another broker may have the events: " + err.Error()}
 	}
-	if p, ok := t.(transport.Peeker); ok {
-		if err := c.peek(ctx, p, keepsOrder(t)); err != nil {
+	if t.Can(broker.Peek) {
+		if err := c.peek(ctx, t, keepsOrder(t)); err != nil {
 			return noAnswer(err)
 		}
 		return answer{exact: true}
@@ -71,12 +72,12 @@ func (c *comparison) skippedStep(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	return swap.NewInbox(inboxstore.NewRoutes(c.service.Inbox, d)).Lacks(ctx, c.service.Transport, c.Subscription)
+	return swap.NewInbox(inboxstore.NewRoutes(c.service.Inbox, d)).Lacks(ctx, broker.Of(c.service.Transport), c.Subscription)
 }
 
 // keepsOrder reports whether t delivers the events of a key in the order in which it shows them.
-func keepsOrder(t transport.Transport) bool {
-	return t != nil && !swap.Changing(t) && !t.Capabilities().Unordered
+func keepsOrder(t broker.Transport) bool {
+	return t.Exists() && !t.Changing() && !t.Capabilities().Unordered
 }
 
 // peek removes the suspects that wait. After a restore, a late copy of a lost event may wait behind a later
@@ -156,14 +157,10 @@ func awaitArrivals(ctx context.Context, waiting []*comparison, end func(*compari
 // lags reports whether the broker is known to have messages for the group. Its count may be approximate,
 // so lags reads a zero three times. If the broker fails, lags notes a doubt.
 func (c *comparison) lags(ctx context.Context) bool {
-	counter, ok := swap.TransportFor(c.service.Transport, c.Topic).(transport.Lagger)
-	if !ok {
-		return false
-	}
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()
 	for range 3 {
-		n, err := counter.Lag(ctx, c.Topic, c.Group)
+		n, err := broker.Of(c.service.Transport).Lag(ctx, c.Topic, c.Group)
 		if err != nil && !errors.Is(err, errors.ErrUnsupported) {
 			c.doubt("no given outbox has events of the topic, and the broker cannot tell whether it has some: " + errtext.Clean(err))
 		}

@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/seambus/seambus/internal/broker"
 	"github.com/seambus/seambus/internal/store/outboxstore"
-	"github.com/seambus/seambus/internal/swap"
 )
 
 // restartTime is how long after its repair a stopped group may start. More events expire meanwhile, and
@@ -46,7 +46,7 @@ func (c *comparison) doubtDeleted(s *side, from time.Time, why, remedy string) {
 func (c *comparison) stopped(ctx context.Context) bool {
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()
-	state, err := swap.Inspect(ctx, swap.TransportFor(c.service.Transport, c.Topic), c.Topic, c.Group)
+	state, err := broker.Of(c.service.Transport).Inspect(ctx, c.Topic, c.Group)
 	return err == nil && state.Members == 0
 }
 

@@ -6,11 +6,11 @@ import (
 	"slices"
 
 	"github.com/seambus/seambus/inbox"
+	"github.com/seambus/seambus/internal/broker"
 	"github.com/seambus/seambus/internal/events/fate"
 	"github.com/seambus/seambus/internal/store/inboxstore"
 	"github.com/seambus/seambus/internal/store/outboxstore"
 	"github.com/seambus/seambus/internal/store/scan"
-	"github.com/seambus/seambus/internal/swap"
 )
 
 // latest describes the last event of a key and a producer that the group has applied, or has parked
@@ -150,5 +150,5 @@ func (c *comparison) hasLater(s *side, key uint64, seq, recorded int64) bool {
 // passed reports whether the broker has delivered an event of the key that was recorded after this one was
 // published. A broker that keeps order will then not deliver this one.
 func (c *comparison) passed(s *side, row *outboxstore.Entry) bool {
-	return keepsOrder(swap.TransportFor(c.service.Transport, c.Topic)) && s.latest[c.keyOf(row)].live > row.Published.UnixMicro()
+	return keepsOrder(broker.Of(c.service.Transport).For(c.Topic)) && s.latest[c.keyOf(row)].live > row.Published.UnixMicro()
 }

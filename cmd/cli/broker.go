@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/seambus/seambus/config"
+	"github.com/seambus/seambus/internal/broker"
 	"github.com/seambus/seambus/internal/db/dbschema"
 	"github.com/seambus/seambus/internal/db/dialect"
 	"github.com/seambus/seambus/transport"
@@ -36,7 +37,7 @@ func openOneToRead(ctx context.Context, file string, cfg *config.Config, subs []
 		return openLogToRead(ctx, file, cfg)
 	}
 	t, closeIt, err = openTransport(ctx, file, cfg, transport.Needs{ReadOnly: true, Subscriptions: subs})
-	if local, ok := t.(transport.InProcess); ok && local.Broker() != nil {
+	if broker.Of(t).Broker() != nil {
 		return nil, nil, errors.Join(errInProcess, closeIt())
 	}
 	return t, closeIt, err

@@ -8,7 +8,7 @@ import (
 	"slices"
 
 	"github.com/seambus/seambus/config"
-	"github.com/seambus/seambus/internal/store/loggroups"
+	"github.com/seambus/seambus/internal/broker"
 	"github.com/seambus/seambus/internal/swap"
 	"github.com/seambus/seambus/transport"
 	"github.com/seambus/seambus/transport/memory"
@@ -35,11 +35,11 @@ func openRoutesToRead(ctx context.Context, file string, cfg *config.Config) (tra
 		}
 		return err
 	}
-	opened, routes := make(map[string]transport.Transport), make(map[string]swap.Route)
+	opened, routes := make(map[string]transport.Transport), make(map[string]broker.Route)
 	for name, settings := range transportsOf(cfg) {
 		one := *cfg
 		one.Transport = settings
-		subs := slices.DeleteFunc(subscriptionsIn(cfg), func(s transport.Subscription) bool { return !swap.Route(cfg.Route(s.Topic)).Uses(name) })
+		subs := slices.DeleteFunc(subscriptionsIn(cfg), func(s transport.Subscription) bool { return !broker.Route(cfg.Route(s.Topic)).Uses(name) })
 		t, closeIt, err := orInService(openOneToRead(ctx, file, &one, subs))
 		if err != nil {
 			return nil, nil, errors.Join(fmt.Errorf("transport %s: %w", name, err), closeAll())
@@ -47,7 +47,7 @@ func openRoutesToRead(ctx context.Context, file string, cfg *config.Config) (tra
 		opened[name], closers = t, append(closers, closeIt)
 	}
 	for topic, t := range cfg.Topics {
-		routes[topic] = swap.Route(t)
+		routes[topic] = broker.Route(t)
 	}
 	r, err := swap.NewRouter(opened, cfg.Route("").Transport, routes)
 	if err != nil {
@@ -73,22 +73,22 @@ func (inService) Inspect(context.Context, string, string) (transport.GroupState,
 }
 
 // groupsOn checks that a transport answers, and returns its groups if it can list them.
-func groupsOn(ctx context.Context, t transport.Transport) (subs []transport.Subscription, err error) {
-	switch t := t.(type) {
-	case *swap.Router:
-		for name, one := range t.Transports() {
+func groupsOn(ctx context.Context, t broker.Transport) (subs []transport.Subscription, err error) {
+	if r := t.Routes(); r != nil {
+		for name, one := range t.Parts() {
 			found, oneErr := groupsOn(ctx, one)
-			subs = append(subs, slices.DeleteFunc(found, func(s transport.Subscription) bool { return !t.Route(s.Topic).Uses(name) })...)
+			subs = append(subs, slices.DeleteFunc(found, func(s transport.Subscription) bool { return !r.Route(s.Topic).Uses(name) })...)
 			err = errors.Join(err, oneErr)
 		}
-	case listedLog:
-		var groups []loggroups.Group
-		groups, err = logs.Groups(ctx, t.db, t.prefix)
-		for _, g := range groups {
-			subs = append(subs, transport.Subscription{Topic: g.Topic, Group: g.Name})
-		}
-	case transport.Pinger:
-		err = t.Ping(ctx)
+		return subs, err
+	}
+	log, lists := t.Public().(listedLog)
+	if !lists {
+		return nil, t.Ping(ctx)
+	}
+	groups, err := logs.Groups(ctx, log.db, log.prefix)
+	for _, g := range groups {
+		subs = append(subs, transport.Subscription{Topic: g.Topic, Group: g.Name})
 	}
 	return subs, err
 }

@@ -129,9 +129,9 @@ func openToErase(c *cobra.Command, all *services, file string) (to erase.Service
 			to.Outboxes = append(to.Outboxes, erase.Tables{DB: db, Prefix: at.prefix})
 		}
 	}
-	broker, closeIt := all.connectBroker(c.Context(), s)
+	t, closeIt := all.connectBroker(c.Context(), s)
 	all.closeLater(closeIt)
-	to.Transport = broker
+	to.Transport = t
 	return to, nil
 }
 

@@ -34,6 +34,14 @@ func TestEraseKeepsUnhandledEventsUntilTheOperatorSaysSo(t *testing.T) {
 	r.run("verify"+both, exitOK, "complete")
 }
 
+// No table knows a group that has never run. Only its file does.
+func TestEraseKeepsAnEventForAGroupThatHasNeverRun(t *testing.T) {
+	t.Parallel()
+	r := newRunbook(t, "no section")
+	r.configure("billing", "subscriptions: {orders/billing: {}, orders/audit: {}}")
+	r.run("erase --key a --by ada --why request --config shop.yaml --config billing.yaml", exitBroken, "0 erased, 1 kept", "group audit: no record (unhandled)")
+}
+
 func TestTraceShowsSagaInstances(t *testing.T) {
 	t.Parallel()
 	const billing = " --config billing.yaml"

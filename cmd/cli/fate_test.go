@@ -12,6 +12,7 @@ import (
 	"github.com/ThreeDotsLabs/watermill/message"
 
 	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/internal/broker"
 	"github.com/seambus/seambus/internal/db/dialect"
 	"github.com/seambus/seambus/internal/events/fate"
 	"github.com/seambus/seambus/internal/events/header"
@@ -146,7 +147,7 @@ func (c *fateCase) check(r *runbook, group string) {
 func (c *fateCase) prepare(r *runbook, empty *sql.DB, topic, group string) {
 	_, err := empty.Exec(`VACUUM INTO ?`, r.path("shop.db"))
 	r.must(err)
-	db, route := r.open("shop"), swap.Route{Transport: "next", From: "sql"}
+	db, route := r.open("shop"), broker.Route{Transport: "next", From: "sql"}
 	plan, err := json.Marshal(swap.Plan{Route: route})
 	r.must(err)
 	progress, err := json.Marshal(swap.Progress{Route: route, Since: 1, Entered: time.Now().UnixMicro()}) // after each event

@@ -4,9 +4,9 @@ import (
 	"context"
 	"slices"
 
+	"github.com/seambus/seambus/internal/broker"
 	"github.com/seambus/seambus/internal/flow/together"
 	"github.com/seambus/seambus/internal/ops/system"
-	"github.com/seambus/seambus/internal/swap"
 	"github.com/seambus/seambus/transport"
 )
 
@@ -48,7 +48,7 @@ func (l *lookup) askBrokers(ctx context.Context) {
 
 // hasTopic asks a broker for a topic. The answer is not certain if the broker has only the queues of groups.
 func hasTopic(ctx context.Context, t transport.Transport, topic string) (exists, certain bool) {
-	t = swap.TransportFor(t, topic)
+	t = broker.Of(t).For(topic)
 	if tells, err := system.LacksTopic(ctx, t, noTopic); !tells || err != nil {
 		return false, false
 	}
@@ -58,13 +58,13 @@ func hasTopic(ctx context.Context, t transport.Transport, topic string) (exists,
 
 // hasGroup reports whether a broker has a queue, a member or a position of a group.
 func hasGroup(ctx context.Context, t transport.Transport, topic, group string) bool {
-	if part, err := swap.FindMissing(ctx, t, topic, group); part != "" || err != nil {
+	if part, err := broker.Of(t).FindMissing(ctx, topic, group); part != "" || err != nil {
 		return false
 	}
-	if part, err := swap.FindMissing(ctx, t, topic, noGroup); part != "" && err == nil {
+	if part, err := broker.Of(t).FindMissing(ctx, topic, noGroup); part != "" && err == nil {
 		return true
 	}
-	none, noneErr := swap.Inspect(ctx, t, topic, noGroup) // first, because new events raise the lag
-	state, err := swap.Inspect(ctx, t, topic, group)
+	none, noneErr := broker.Of(t).Inspect(ctx, topic, noGroup) // first, because new events raise the lag
+	state, err := broker.Of(t).Inspect(ctx, topic, group)
 	return err == nil && (state.Members > max(none.Members, 0) || noneErr == nil && state.Lag < none.Lag)
 }

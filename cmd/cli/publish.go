@@ -16,11 +16,11 @@ import (
 	"github.com/seambus/seambus/bus"
 	"github.com/seambus/seambus/config"
 	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/internal/broker"
 	"github.com/seambus/seambus/internal/events/header"
 	"github.com/seambus/seambus/internal/events/topicnames"
 	"github.com/seambus/seambus/internal/ops/contract"
 	"github.com/seambus/seambus/internal/ops/publish"
-	"github.com/seambus/seambus/internal/swap"
 	"github.com/seambus/seambus/transport"
 )
 
@@ -195,7 +195,7 @@ func (f *publishFlags) sendThroughOutbox(ctx context.Context, cfg *config.Config
 	}
 	defer func() { err = errors.Join(err, stack.Close()) }()
 	box := stack.Outbox(f.outbox)
-	if err := f.check(ctx, cfg, swap.TransportFor(box.Transport(), f.form.Topic), events); err != nil {
+	if err := f.check(ctx, cfg, broker.Of(box.Transport()).For(f.form.Topic), events); err != nil {
 		return err
 	}
 	return events.Record(ctx, box)

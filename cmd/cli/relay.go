@@ -14,7 +14,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/seambus/seambus/config"
-	"github.com/seambus/seambus/internal/swap"
+	"github.com/seambus/seambus/internal/broker"
 	"github.com/seambus/seambus/outbox"
 	"github.com/seambus/seambus/outbox/pgxoutbox"
 	"github.com/seambus/seambus/transport"
@@ -106,7 +106,7 @@ func unlessInterrupted(ctx context.Context, err error) error {
 // awaitBrokers returns an error if a broker is unreachable. Unlike a service, the command has no work
 // without it.
 func awaitBrokers(ctx context.Context, t transport.Transport) error {
-	for name, standIn := range swap.StandIns(t) {
+	for name, standIn := range broker.Of(t).Waiting() {
 		if err := standIn.Tried(ctx); err != nil {
 			return fmt.Errorf("transport %s: %w", name, err)
 		}

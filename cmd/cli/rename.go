@@ -14,11 +14,11 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/seambus/seambus/config"
+	"github.com/seambus/seambus/internal/broker"
 	"github.com/seambus/seambus/internal/db/dialect"
 	"github.com/seambus/seambus/internal/events/topicnames"
 	"github.com/seambus/seambus/internal/flow/together"
 	"github.com/seambus/seambus/internal/store/inboxstore"
-	"github.com/seambus/seambus/internal/swap"
 	"github.com/seambus/seambus/transport"
 )
 
@@ -179,9 +179,9 @@ func (r *rename) askBroker(ctx context.Context, of map[string]inboxstore.Presenc
 }
 
 func countMembers(ctx context.Context, t transport.Transport, topic, group string, inInbox inboxstore.Presence) memberCount {
-	state, err := swap.Inspect(ctx, t, topic, group)
+	state, err := broker.Of(t).Inspect(ctx, topic, group)
 	if err != nil {
-		if part, findErr := swap.FindMissing(ctx, t, topic, group); part != "" && findErr == nil { // the group may have left this topic
+		if part, findErr := broker.Of(t).FindMissing(ctx, topic, group); part != "" && findErr == nil { // the group may have left this topic
 			return memberCount{}
 		}
 		return memberCount{err: err}

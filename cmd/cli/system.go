@@ -14,10 +14,10 @@ import (
 	"time"
 
 	"github.com/seambus/seambus/config"
+	"github.com/seambus/seambus/internal/broker"
 	"github.com/seambus/seambus/internal/db/dbpool"
 	"github.com/seambus/seambus/internal/db/dialect"
 	"github.com/seambus/seambus/internal/ops/system"
-	"github.com/seambus/seambus/internal/swap"
 	"github.com/seambus/seambus/transport"
 	"github.com/seambus/seambus/transport/sqllog"
 	"github.com/seambus/seambus/transport/watermillsql"
@@ -62,7 +62,7 @@ func (s *loadedService) source() *system.Source {
 	to := &system.Source{
 		Name: cfg.Service, Declared: subscriptionsIn(cfg), Retired: s.retired(),
 		Topics:    slices.AppendSeq(slices.Clone(cfg.Watch), maps.Keys(cfg.Topics)),
-		Route:     func(topic string) swap.Route { return swap.Route(cfg.Route(topic)) },
+		Route:     func(topic string) broker.Route { return broker.Route(cfg.Route(topic)) },
 		Databases: make(map[string]func(context.Context) (system.Database, error)),
 		Brokers:   make(map[string]func(context.Context) (system.Broker, error)),
 	}
@@ -131,10 +131,10 @@ func (p place) openUntouched() (system.Database, error) {
 func (s *loadedService) broker(ctx context.Context, name string) (b system.Broker, err error) {
 	one := *s.config
 	one.Transport = transportsOf(s.config)[name]
-	subs := slices.DeleteFunc(subscriptionsIn(s.config), func(sub transport.Subscription) bool { return !swap.Route(s.config.Route(sub.Topic)).Uses(name) })
+	subs := slices.DeleteFunc(subscriptionsIn(s.config), func(sub transport.Subscription) bool { return !broker.Route(s.config.Route(sub.Topic)).Uses(name) })
 	b.Kind = one.Transport.Name
-	b.Namer, _ = one.Transport.Settings.(transport.Namer)
-	if checker, ok := one.Transport.Settings.(transport.NeedsChecker); ok {
+	checker := broker.SettingsOf(one.Transport.Settings)
+	if b.Namer = checker; checker.ChecksNeeds() {
 		b.CanPublish = func(topic string) bool {
 			return checker.CheckNeeds(transport.Needs{Subscriptions: subs, Publishes: []string{topic}}) == nil
 		}

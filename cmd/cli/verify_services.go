@@ -10,8 +10,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/seambus/seambus/config"
+	"github.com/seambus/seambus/internal/broker"
 	"github.com/seambus/seambus/internal/db/dialect"
-	"github.com/seambus/seambus/transport"
 	"github.com/seambus/seambus/transport/kafka"
 	"github.com/seambus/seambus/transport/nats"
 	"github.com/seambus/seambus/transport/sqs"
@@ -84,8 +84,8 @@ func prefixOf(cfg *config.Config) string {
 	case *nats.Settings:
 		return s.Prefix
 	case *sqs.Settings: // see brokerName
-	case transport.Namer:
-		topics, _ := s.Names()
+	default:
+		topics, _ := broker.SettingsOf(s).Names()
 		if prefix, ok := strings.CutSuffix(topics["*"], "*"); ok {
 			return prefix
 		}

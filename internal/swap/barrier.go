@@ -10,7 +10,7 @@ import (
 
 	"github.com/ThreeDotsLabs/watermill/message"
 
-	"github.com/seambus/seambus/internal/latestart"
+	"github.com/seambus/seambus/internal/broker"
 	"github.com/seambus/seambus/transport"
 )
 
@@ -50,7 +50,7 @@ func (f *follower) awaitBarrier(ctx context.Context, p *Progress) bool {
 	b := barrier{Subscription: f.Subscription, began: time.Now(), seed: maphash.MakeSeed()}
 	for ctx.Err() == nil && len(stillClosed(p, f.view.Load().Progress)) > 0 {
 		asked := time.Now()
-		passed, err := b.passed(ctx, latestart.Real(f.router.transports[f.route.From]))
+		passed, err := b.passed(ctx, f.router.Part(f.route.From))
 		if f.unknown.Store(&err); passed {
 			return true
 		}
@@ -68,9 +68,9 @@ type barrier struct {
 }
 
 // passed reports whether the group has finished these messages. The error says why that is unknown.
-func (b *barrier) passed(ctx context.Context, t transport.Transport) (bool, error) {
-	switch t := t.(type) {
-	case transport.Peeker:
+func (b *barrier) passed(ctx context.Context, t broker.Transport) (bool, error) {
+	switch {
+	case t.Can(broker.Peek):
 		left := make(map[uint64]bool)
 		err := t.Peek(ctx, b.Topic, b.Group, func(msg *message.Message) {
 			if id := maphash.String(b.seed, msg.UUID); b.left == nil || b.left[id] {
@@ -82,7 +82,7 @@ func (b *barrier) passed(ctx context.Context, t transport.Transport) (bool, erro
 		}
 		b.left = left
 		return len(left) == 0, nil
-	case transport.Lagger:
+	case t.Can(broker.Lag):
 		if time.Since(b.began) < countDelay {
 			return false, errOnlyCounts
 		}

@@ -1,5 +1,5 @@
-// Package swap sends each topic to a named transport, and moves a topic from one transport to another
-// while everything runs. docs/operations/change-broker.md has the operator's steps.
+// Package swap moves a topic from one of the named transports of a [broker.Routes] to another while
+// everything runs. docs/operations/change-broker.md has the operator's steps.
 //
 // A relay stores a [Plan] for each topic together with its leases. During a [Change] it publishes each
 // event to the old transport and then to the new one, and marks both copies with the change. When a
@@ -12,7 +12,7 @@
 // outbox of a topic has its own gate. The inbox's database stores the gates in a [Progress].
 //
 // Read the files in this order: router.go, mark.go, plan.go, publisher.go for the producer;
-// progress.go, inbox.go, group.go, begin.go, subscriber.go, follower.go, barrier.go, source.go, spares.go,
+// progress.go, inbox.go, group.go, subscriber.go, follower.go, barrier.go, source.go, spares.go,
 // ended.go, leftover.go for the group; replaced.go for both. The SQL is in routes.go of the packages outboxstore and inboxstore,
 // and in ended.go of inboxstore.
 package swap

@@ -10,6 +10,7 @@ import (
 
 	"github.com/ThreeDotsLabs/watermill/message"
 
+	"github.com/seambus/seambus/internal/broker"
 	"github.com/seambus/seambus/internal/events/header"
 )
 
@@ -19,8 +20,8 @@ const pollEvery = 500 * time.Millisecond
 // follower keeps one member's view of its group's progress, and decides by it which messages wait.
 type follower struct {
 	*Group
-	router *Router
-	route  Route
+	router *broker.Routes
+	route  broker.Route
 	spares *spares
 
 	view     atomic.Pointer[view]
@@ -35,7 +36,7 @@ type view struct {
 	replaced chan struct{}
 }
 
-func newFollower(r *Router, g *Group) *follower {
+func newFollower(r *broker.Routes, g *Group) *follower {
 	f := &follower{Group: g, router: r, route: r.Route(g.Topic), spares: newSpares(), updating: make(chan struct{}, 1), refusals: make(chan error, 1)}
 	f.view.Store(&view{replaced: make(chan struct{})})
 	f.unknown.Store(new(error))
@@ -55,7 +56,7 @@ func (f *follower) follow(ctx context.Context) {
 	for entered := false; ; {
 		p, err := f.update(ctx, nil, func(p *Progress) {
 			if p.Transport == "" {
-				p.Transport, entered = f.router.origin(f.route, p.handled), false
+				p.Transport, entered = origin(f.router, f.route, p.handled), false
 			}
 			if !entered {
 				p.enter(f.route)

@@ -70,7 +70,7 @@ type verdict struct {
 }
 
 // Admits reports whether the group may handle msg. It refuses all messages if the broker was replaced. For a bus
-// without a [Router] it also refuses those of a change that the group has not taken part in. g may be nil.
+// without a router it also refuses those of a change that the group has not taken part in. g may be nil.
 func (g *Group) Admits(msg *message.Message) bool {
 	if g != nil && g.replaced.Load() != nil {
 		return false

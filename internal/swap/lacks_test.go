@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/seambus/seambus/internal/broker"
 	"github.com/seambus/seambus/internal/swap"
 	"github.com/seambus/seambus/transport"
 )
@@ -26,10 +27,10 @@ func (onOldBroker) Progress(context.Context, transport.Subscription) (text strin
 func TestAGroupThatHasSkippedAStepMayLackEvents(t *testing.T) {
 	t.Parallel()
 	brokers := map[string]transport.Transport{"old": durableBroker{}, "new": durableBroker{}}
-	for route, lacks := range map[swap.Route]bool{
+	for route, lacks := range map[broker.Route]bool{
 		{Transport: "old"}: false, {Transport: "new", From: "old"}: false, {Transport: "new", Force: true}: false, {Transport: "new"}: true,
 	} {
-		r, err := swap.NewRouter(brokers, "old", map[string]swap.Route{"orders": route})
+		r, err := swap.NewRouter(brokers, "old", map[string]broker.Route{"orders": route})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -60,12 +61,12 @@ func (s postgresError) SQLState() string { return string(s) }
 
 func TestAGroupMayLackEventsThatAnOutboxHasPublishedElsewhere(t *testing.T) {
 	t.Parallel()
-	onOld, onBoth, onNew := swap.Route{Transport: "old"}, swap.Route{Transport: "new", From: "old"}, swap.Route{Transport: "new"}
+	onOld, onBoth, onNew := broker.Route{Transport: "old"}, broker.Route{Transport: "new", From: "old"}, broker.Route{Transport: "new"}
 	passed := swap.Change{From: "old", To: "new", Began: 10, Follows: true}
 	secondTry := swap.Change{From: "old", To: "new", Began: 30, Follows: true}
 	moved := swap.Progress{Route: onBoth, Since: 1, Passed: 20, Open: []swap.Change{passed}}
 	for name, c := range map[string]struct {
-		reads   swap.Route
+		reads   broker.Route
 		plan    swap.Plan
 		readErr error
 		lacks   bool
@@ -76,7 +77,7 @@ func TestAGroupMayLackEventsThatAnOutboxHasPublishedElsewhere(t *testing.T) {
 		"the outbox is at step 4":            {reads: onBoth, plan: swap.Plan{Route: onNew, Change: passed}},
 		"the group is at step 4":             {reads: onNew, plan: swap.Plan{Route: onBoth, Change: passed}},
 		"both are at step 4":                 {reads: onNew, plan: swap.Plan{Route: onNew, Change: passed}},
-		"the old broker is given up":         {reads: swap.Route{Transport: "new", Force: true}, plan: swap.Plan{Route: onOld}},
+		"the old broker is given up":         {reads: broker.Route{Transport: "new", Force: true}, plan: swap.Plan{Route: onOld}},
 		"the outbox never had the topic":     {reads: onNew, plan: swap.Plan{Route: onNew, Change: swap.Change{From: "old", To: "new", Began: 30}}},
 		"the right on the plans is missing":  {reads: onNew, readErr: postgresError("42501")},
 		"the plans cannot be read":           {reads: onNew, readErr: context.DeadlineExceeded, lacks: true},
@@ -85,12 +86,12 @@ func TestAGroupMayLackEventsThatAnOutboxHasPublishedElsewhere(t *testing.T) {
 		"the second try has not been passed": {reads: onNew, plan: swap.Plan{Route: onBoth, Change: secondTry}, lacks: true},
 	} {
 		brokers := map[string]transport.Transport{"old": durableBroker{}, "new": durableBroker{}}
-		r, err := swap.NewRouter(brokers, "old", map[string]swap.Route{"orders": c.reads})
+		r, err := swap.NewRouter(brokers, "old", map[string]broker.Route{"orders": c.reads})
 		if err != nil {
 			t.Fatal(err)
 		}
 		other := func(context.Context) (map[string]swap.Plan, error) {
-			return map[string]swap.Plan{"returns": {Route: swap.Route{Transport: "third"}}}, nil
+			return map[string]swap.Plan{"returns": {Route: broker.Route{Transport: "third"}}}, nil
 		}
 		own := func(context.Context) (map[string]swap.Plan, error) {
 			return map[string]swap.Plan{"orders": c.plan}, c.readErr

@@ -8,6 +8,7 @@ import (
 
 	"github.com/ThreeDotsLabs/watermill/message"
 
+	"github.com/seambus/seambus/internal/broker"
 	"github.com/seambus/seambus/internal/db/dialect"
 )
 
@@ -105,7 +106,7 @@ func (p *Progress) learnAlone(on string, m mark) func(*Progress) {
 // learnEnding notes an [Ending]. An aged message shows nothing: the broker may have deleted the copies
 // before it.
 func (p *Progress) learnEnding(on string, m mark) func(*Progress) {
-	last := m.kind == onlyCopy && p.Route == Route{Transport: on, From: m.From} && slices.Contains(p.Open, m.Change)
+	last := m.kind == onlyCopy && p.Route == broker.Route{Transport: on, From: m.From} && slices.Contains(p.Open, m.Change)
 	known := func(e Ending) bool { return e.Change == m.Change }
 	if !last || m.aged || len(p.Ended) >= maxGates || slices.ContainsFunc(p.Ended, known) {
 		return nil

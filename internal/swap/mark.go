@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/ThreeDotsLabs/watermill/message"
+
+	"github.com/seambus/seambus/internal/broker"
 )
 
 // Change is a time since which one outbox has published each event of a topic to the transport To.
@@ -45,7 +47,7 @@ func (m mark) String() string {
 // markOf returns the zero mark if msg has no valid one. Later releases may append fields.
 func markOf(msg *message.Message) mark {
 	f := strings.Fields(msg.Metadata[markHeader])
-	if len(f) < 6 || !ValidName(f[0]) || !ValidName(f[1]) {
+	if len(f) < 6 || !broker.ValidName(f[0]) || !broker.ValidName(f[1]) {
 		return mark{}
 	}
 	began, err1 := strconv.ParseInt(f[2], 10, 64)

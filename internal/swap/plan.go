@@ -5,11 +5,13 @@ import (
 	"fmt"
 	"maps"
 	"time"
+
+	"github.com/seambus/seambus/internal/broker"
 )
 
 // Plan says where the relays of an outbox publish a topic to.
 type Plan struct {
-	Route
+	broker.Route
 	// Change has brought the topic to its transport. It stays after the old one is dropped, for groups
 	// that are behind.
 	Change Change `json:"change,omitzero"`
@@ -23,7 +25,7 @@ type Plan struct {
 
 // next returns the plan of a relay that is configured with want. used is true if the outbox is known
 // to have published the topic.
-func (p Plan) next(want Route, used bool) Plan {
+func (p Plan) next(want broker.Route, used bool) Plan {
 	begin := func(from, to string) Change {
 		return Change{from, to, max(time.Now().UnixMicro(), p.Change.Began+1), used}
 	}
@@ -33,9 +35,9 @@ func (p Plan) next(want Route, used bool) Plan {
 	}
 	switch {
 	case want.From == "" && want.Transport == p.Transport: // the last step, or no change
-		return Plan{Route: Route{Transport: p.Transport}, Change: p.Change}
+		return Plan{Route: broker.Route{Transport: p.Transport}, Change: p.Change}
 	case want.Force, want.From == "" && want.Transport == p.From: // back, and the old transport has everything
-		return Plan{Route: Route{Transport: want.Transport}}
+		return Plan{Route: broker.Route{Transport: want.Transport}}
 	case p.Interrupted && p.Uses(want.From): // the new transport has a gap, so the change begins again
 	case p.Uses(want.Transport) && p.Uses(want.From):
 		return stay
@@ -53,7 +55,7 @@ func (p Plan) next(want Route, used bool) Plan {
 
 // strayedTo returns the dropped transport to which a relay without routes may have published, or
 // nothing. Such a relay does not say where it publishes to, so only a transport that want names counts.
-func (p Plan) strayedTo(want Route) string {
+func (p Plan) strayedTo(want broker.Route) string {
 	switch {
 	case !p.Interrupted || p.From != "":
 		return ""
@@ -100,34 +102,34 @@ type PlanTable interface {
 
 // UpdatePlans stores the plans of a relay with this router, and returns them. The caller must have
 // locked the outbox's leases.
-func (r *Router) UpdatePlans(ctx context.Context, table PlanTable) (map[string]Plan, error) {
+func UpdatePlans(ctx context.Context, r *broker.Routes, table PlanTable) (map[string]Plan, error) {
 	stored, err := table.Plans(ctx)
 	if err != nil {
 		return nil, err
 	}
 	plans := maps.Clone(stored)
-	for topic := range r.routes {
+	for topic := range r.Listed() {
 		plans[topic] = stored[topic]
 	}
 	for topic, old := range plans {
-		if plans[topic], err = r.updatePlan(ctx, table, topic, old); err != nil {
+		if plans[topic], err = updatePlan(ctx, r, table, topic, old); err != nil {
 			return nil, err
 		}
 	}
 	return plans, nil
 }
 
-func (r *Router) updatePlan(ctx context.Context, table PlanTable, topic string, stored Plan) (Plan, error) {
+func updatePlan(ctx context.Context, r *broker.Routes, table PlanTable, topic string, stored Plan) (Plan, error) {
 	want, old := r.Route(topic), stored
 	if stored.Transport == "" {
-		if !r.durable(want.Transport) { // the outbox keeps each event until the groups have handled it
+		if !r.Durable(want.Transport) { // the outbox keeps each event until the groups have handled it
 			return Plan{Route: want}, nil
 		}
 		used, err := table.Used(ctx, topic, false)
 		if err != nil {
 			return Plan{}, err
 		}
-		old.Transport = r.origin(want, used)
+		old.Transport = origin(r, want, used)
 	}
 	p := old.next(want, false)
 	if p.Route == stored.Route && p.Change == stored.Change {
@@ -146,9 +148,9 @@ func (r *Router) updatePlan(ctx context.Context, table PlanTable, topic string, 
 
 // origin returns where a topic was before anything was stored about it. If it was used, it had no
 // route, and so the default transport.
-func (r *Router) origin(want Route, used bool) string {
-	if want.From == "" && used && r.durable(r.fallback) {
-		return r.fallback
+func origin(r *broker.Routes, want broker.Route, used bool) string {
+	if want.From == "" && used && r.Durable(r.Route("").Transport) {
+		return r.Route("").Transport
 	}
 	return want.Names()[0]
 }

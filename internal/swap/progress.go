@@ -6,13 +6,15 @@ import (
 	"math"
 	"slices"
 	"time"
+
+	"github.com/seambus/seambus/internal/broker"
 )
 
 // Progress is where a group reads a topic, and how far it is in its latest change. The Route stays
 // after the change, because members with different configurations run together during a rollout.
 // Times are in microseconds since 1970.
 type Progress struct {
-	Route
+	broker.Route
 	// Since is when the group began. Earlier changes do not concern it.
 	Since int64 `json:"since"`
 	// Arrived is when the group had passed the change before this one.
@@ -45,19 +47,19 @@ type Progress struct {
 const maxGates = 500
 
 // enter applies the configuration of a member that has subscribed.
-func (p *Progress) enter(want Route) {
+func (p *Progress) enter(want broker.Route) {
 	now := time.Now().UnixMicro()
 	switch {
 	case want.Force:
-		*p = Progress{Route: Route{Transport: want.Transport}, Since: now}
-	case want == Route{Transport: p.From}:
+		*p = Progress{Route: broker.Route{Transport: want.Transport}, Since: now}
+	case want == broker.Route{Transport: p.From}:
 		p.Resumed, p.Left, p.LeftUntil = math.MaxInt64, false, 0
 	case want.From == "":
 		p.Resumed = min(p.Resumed, now)
 	case want == p.Route: // a producer may have taken both steps while the group was down
 		p.Open, p.Resumed = without(p.Open, Change{}), now
 		p.Left = p.Left && (p.LeftUntil != 0 || p.dropped()) // otherwise nothing shows that such a member still runs
-	case p.Lacks(want.From) == nil, p.Route == Route{Transport: want.Transport}: // or it has begun on the new one by mistake
+	case p.Lacks(want.From) == nil, p.Route == broker.Route{Transport: want.Transport}: // or it has begun on the new one by mistake
 		if want.From == p.Transport {
 			p.Arrived = max(p.Arrived, p.Passed)
 		}
@@ -116,7 +118,7 @@ func (p *Progress) Misses(c Change) error {
 
 // refuses says why a member with the route want must not handle a message of the transport on now, or
 // returns nil.
-func (p *Progress) refuses(want Route, on string, m mark) error {
+func (p *Progress) refuses(want broker.Route, on string, m mark) error {
 	switch c, moving := m.gate(), want.From != "" && want == p.Route; {
 	case want.Force:
 		return nil

@@ -10,21 +10,22 @@ import (
 
 	"github.com/ThreeDotsLabs/watermill/message"
 
+	"github.com/seambus/seambus/internal/broker"
 	"github.com/seambus/seambus/transport"
 )
 
 // Publisher publishes each topic to its transports.
 type Publisher struct {
-	router *Router
+	router *broker.Routes
 	to     map[string]message.Publisher
 	plans  atomic.Pointer[map[string]Plan] // nil outside a relay
 }
 
 // Publisher returns a new *[Publisher].
-func (r *Router) Publisher() message.Publisher {
-	p := &Publisher{router: r, to: make(map[string]message.Publisher)}
-	for name, t := range r.transports {
-		p.to[name] = t.Publisher()
+func (r router) Publisher() message.Publisher {
+	p := &Publisher{router: r.Routes, to: make(map[string]message.Publisher)}
+	for _, name := range r.Names() {
+		p.to[name] = r.Part(name).Publisher()
 	}
 	return p
 }
@@ -56,7 +57,7 @@ func (p *Publisher) Publish(topic string, msgs ...*message.Message) error {
 	case plan.From != "":
 		err = p.both(topic, plan, msgs)
 	default:
-		if err = p.send(plan.Transport, topic, mark{Change: plan.Change, kind: onlyCopy, sent: time.Now()}, msgs); !p.router.durable(plan.Transport) {
+		if err = p.send(plan.Transport, topic, mark{Change: plan.Change, kind: onlyCopy, sent: time.Now()}, msgs); !p.router.Durable(plan.Transport) {
 			return err
 		}
 	}
@@ -99,7 +100,7 @@ func (p *Publisher) both(topic string, plan Plan, msgs []*message.Message) error
 // send publishes marked copies. A message that has no room for the mark is sent unmarked: groups
 // then take it for one that only this transport has, which is safe.
 func (p *Publisher) send(name, topic string, m mark, msgs []*message.Message) error {
-	limits, copies := p.router.transports[name].Capabilities().Limits, slices.Clone(msgs)
+	limits, copies := p.router.Part(name).Capabilities().Limits, slices.Clone(msgs)
 	for i, msg := range msgs {
 		if m.To == "" && msg.Metadata[markHeader] == "" { // a dead letter may have the mark of its first topic
 			continue
@@ -127,5 +128,5 @@ func failures(topic string, msgs []*message.Message, failed map[int]error) error
 
 // Close closes the publishers, but not the transports.
 func (p *Publisher) Close() error {
-	return each(slices.Collect(maps.Values(p.to)), message.Publisher.Close)
+	return broker.Together(slices.Collect(maps.Values(p.to)), message.Publisher.Close)
 }

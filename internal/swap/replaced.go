@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/seambus/seambus/internal/broker"
 	"github.com/seambus/seambus/internal/db/dialect"
-	"github.com/seambus/seambus/transport"
 )
 
 // A process cannot ask a broker that its configuration no longer names. So relays and groups store the kind
@@ -16,11 +16,8 @@ import (
 
 // Kind returns the kind of the broker that has a topic's earlier events. The empty topic stands for the
 // default transport. The kind is empty if the broker keeps nothing after the end of the process.
-func Kind(t transport.Transport, topic string) string {
-	if r, ok := t.(*Router); ok {
-		t = r.transports[r.Route(topic).Names()[0]]
-	}
-	switch caps := t.Capabilities(); {
+func Kind(t broker.Transport, topic string) string {
+	switch caps := t.Each(topic)[0].Capabilities(); {
 	case !caps.Durable, strings.HasPrefix(caps.Name, "memory"): // memory also imitates durable brokers
 		return ""
 	case caps.Name == "watermill-kafka", caps.Name == "watermill-sqs": // other clients of the same topics and queues
@@ -31,9 +28,9 @@ func Kind(t transport.Transport, topic string) string {
 }
 
 // nameOf returns the name of a transport of this kind. If the router has none, it returns the kind.
-func (r *Router) nameOf(kind string) string {
-	for _, name := range slices.Concat([]string{kind}, r.names()) {
-		if t := r.transports[name]; t != nil && Kind(t, "") == kind {
+func nameOf(r *broker.Routes, kind string) string {
+	for _, name := range slices.Concat([]string{kind}, r.Names()) {
+		if t := r.Part(name); t.Exists() && Kind(t, "") == kind {
 			return name
 		}
 	}
@@ -61,7 +58,7 @@ type BrokerTable interface {
 //
 // After a change of the kind, each published topic without a plan gets one that names the former broker, so
 // only these topics wait. A relay without a router follows no plans, and gets a [ReplacedError] instead.
-func KeepBroker(ctx context.Context, table BrokerTable, t transport.Transport) error {
+func KeepBroker(ctx context.Context, table BrokerTable, t broker.Transport) error {
 	kind := Kind(t, "")
 	if kind == "" {
 		return nil
@@ -78,7 +75,7 @@ func KeepBroker(ctx context.Context, table BrokerTable, t transport.Transport) e
 	return table.SetBroker(ctx, kind)
 }
 
-func leaveTopics(ctx context.Context, table BrokerTable, t transport.Transport, former string) error {
+func leaveTopics(ctx context.Context, table BrokerTable, t broker.Transport, former string) error {
 	plans, err := table.Plans(ctx)
 	if err != nil {
 		return err
@@ -88,12 +85,12 @@ func leaveTopics(ctx context.Context, table BrokerTable, t transport.Transport, 
 		return err
 	}
 	topics = slices.DeleteFunc(topics, func(topic string) bool { return plans[topic].Transport != "" })
-	r, routed := t.(*Router)
-	if !routed && len(topics) > 0 {
+	r := t.Routes()
+	if r == nil && len(topics) > 0 {
 		return &ReplacedError{Topics: topics, Former: former, Kind: Kind(t, "")}
 	}
 	for _, topic := range topics {
-		if err := table.SetPlan(ctx, topic, Plan{Route: Route{Transport: r.nameOf(former)}}); err != nil {
+		if err := table.SetPlan(ctx, topic, Plan{Route: broker.Route{Transport: nameOf(r, former)}}); err != nil {
 			return err
 		}
 	}
@@ -114,16 +111,16 @@ func (e *ReplacedError) Error() string {
 // Leaves is for a group that has read its topic on a broker of the kind former, and now has t with another
 // kind. It returns true if the group may leave that broker. Otherwise the group handles no message of t, and
 // [Group.Waits] says why. Call Leaves before Subscribe.
-func (g *Group) Leaves(ctx context.Context, t transport.Transport, former string) (bool, error) {
+func (g *Group) Leaves(ctx context.Context, t broker.Transport, former string) (bool, error) {
 	var p *Progress
 	var err error
-	switch r, routed := t.(*Router); {
-	case routed && r.Route(g.Topic).Force:
+	switch r := t.Routes(); {
+	case r != nil && r.Route(g.Topic).Force:
 		return true, nil
-	case routed: // otherwise the follower would store that the group has begun on the new broker
+	case r != nil: // otherwise the follower would store that the group has begun on the new broker
 		p, err = g.Inbox.Update(ctx, g.Subscription, func(p *Progress) {
 			if p.Transport == "" {
-				p.Transport = r.nameOf(former)
+				p.Transport = nameOf(r, former)
 			}
 		})
 	default:

@@ -3,18 +3,25 @@ package swap
 import (
 	"fmt"
 	"testing"
+
+	"github.com/seambus/seambus/internal/broker"
+	"github.com/seambus/seambus/transport"
 )
 
 func TestOnlyDestinationsThatShareABrokerForEachTopicAreOneStepApart(t *testing.T) {
 	t.Parallel()
-	many := func(route Route) string { // the text is shortened
-		r := &Router{fallback: "sql", routes: map[string]Route{"orders": route}}
+	many := func(route broker.Route) string { // the text is shortened
+		routes := map[string]broker.Route{"orders": route}
 		for i := range 20 {
-			r.routes[fmt.Sprint("invoices-", i)] = route
+			routes[fmt.Sprint("invoices-", i)] = route
 		}
-		return r.Destination()
+		r, err := broker.NewRoutes(map[string]transport.Transport{"sql": broker.Settings{}, "kafka": broker.Settings{}}, "sql", routes)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return Destination(r)
 	}
-	moving, moved := many(Route{Transport: "kafka", From: "sql"}), many(Route{Transport: "kafka"})
+	moving, moved := many(broker.Route{Transport: "kafka", From: "sql"}), many(broker.Route{Transport: "kafka"})
 	for _, c := range []struct {
 		a, b string
 		used []string

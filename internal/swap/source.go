@@ -3,6 +3,8 @@ package swap
 import (
 	"slices"
 	"time"
+
+	"github.com/seambus/seambus/internal/broker"
 )
 
 // If both transports have an event, one of them is its source. Members need no lock, because they agree on it:
@@ -35,15 +37,15 @@ func (p *Progress) source(m mark) string {
 }
 
 // hasLeft reports whether a member with this route reads only the new transport of the change.
-func (p *Progress) hasLeft(want Route) bool {
-	return p.From != "" && want == Route{Transport: p.Transport}
+func (p *Progress) hasLeft(want broker.Route) bool {
+	return p.From != "" && want == broker.Route{Transport: p.Transport}
 }
 
 // keepSource renews or ends the lease for a running member. retention is that of its inbox.
 //
 // The lease gives way to a lasting Left when the change is over, so that the renewals end: a producer has
 // dropped the old transport, or more time has passed than a change may take.
-func (p *Progress) keepSource(want Route, retention time.Duration) {
+func (p *Progress) keepSource(want broker.Route, retention time.Duration) {
 	now, end := time.Now(), time.UnixMicro(p.LeftUntil)
 	switch {
 	case !p.hasLeft(want):

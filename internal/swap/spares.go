@@ -9,9 +9,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/seambus/seambus/internal/broker"
 	"github.com/seambus/seambus/internal/db/dialect"
-	"github.com/seambus/seambus/internal/latestart"
-	"github.com/seambus/seambus/transport"
 )
 
 // The copy of an event that is not on its source is a spare.
@@ -163,8 +162,8 @@ func (f *follower) watchSources(ctx context.Context) {
 }
 
 func (f *follower) releaseGone(ctx context.Context, source string) {
-	t, wait := latestart.Real(f.router.transports[source]), askAfter
-	if _, shows := t.(transport.Peeker); !shows {
+	t, wait := f.router.Part(source), askAfter
+	if !t.Can(broker.Peek) {
 		wait = countDelay
 	}
 	due := slices.DeleteFunc(f.spares.list(), func(one *spare) bool { return one.source != source || time.Since(one.since) < wait })

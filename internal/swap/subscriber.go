@@ -10,13 +10,14 @@ import (
 
 	"github.com/ThreeDotsLabs/watermill/message"
 
+	"github.com/seambus/seambus/internal/broker"
 	"github.com/seambus/seambus/internal/flow/stopping"
 	"github.com/seambus/seambus/transport"
 )
 
 // Subscriber is a member of a group on the transports of a router.
 type Subscriber struct {
-	router *Router
+	router *broker.Routes
 	config transport.SubscriberConfig
 	group  *Group // nil without an inbox
 
@@ -29,12 +30,12 @@ type Subscriber struct {
 }
 
 // Subscriber returns a new *[Subscriber].
-func (r *Router) Subscriber(cfg transport.SubscriberConfig) (transport.Subscriber, error) {
+func (r router) Subscriber(cfg transport.SubscriberConfig) (transport.Subscriber, error) {
 	cfg, err := cfg.Complete()
 	if err != nil {
 		return nil, fmt.Errorf("route: subscriber: %w", err)
 	}
-	s := &Subscriber{router: r, config: cfg}
+	s := &Subscriber{router: r.Routes, config: cfg}
 	s.live, s.stop = context.WithCancel(context.Background())
 	return s, nil
 }
@@ -52,11 +53,11 @@ func (s *Subscriber) Subscribe(ctx context.Context, topic string) (<-chan *messa
 	switch {
 	case s.group == nil && route.From != "":
 		return nil, fmt.Errorf("route: subscribe to %q: %s", topic, NeedsInbox)
-	case s.group == nil, !s.router.durable(route.Transport):
+	case s.group == nil, !s.router.Durable(route.Transport):
 		_, messages, err := s.subscribe(ctx, route.Transport, topic)
 		return messages, err
 	}
-	if err := Unopened(s.router, topic); err != nil { // otherwise each attempt would join and leave the group on the other side
+	if err := broker.Of(router{s.router}).Unopened(topic); err != nil { // otherwise each attempt would join and leave the group on the other side
 		return nil, err
 	}
 	sides := make(map[string]<-chan *message.Message)
@@ -64,7 +65,7 @@ func (s *Subscriber) Subscribe(ctx context.Context, topic string) (<-chan *messa
 	for _, name := range slices.Backward(route.Names()) { // the old one last: it delivers nothing until both are open
 		side, messages, err := s.subscribe(ctx, name, topic)
 		if err != nil {
-			return nil, fmt.Errorf("transport %s: %w", name, errors.Join(err, each(opened, s.drop)))
+			return nil, fmt.Errorf("transport %s: %w", name, errors.Join(err, broker.Together(opened, s.drop)))
 		}
 		opened = append(opened, side)
 		sides[name] = messages
@@ -75,7 +76,7 @@ func (s *Subscriber) Subscribe(ctx context.Context, topic string) (<-chan *messa
 }
 
 func (s *Subscriber) subscribe(ctx context.Context, name, topic string) (*member, <-chan *message.Message, error) {
-	sub, err := s.router.transports[name].Subscriber(s.config)
+	sub, err := s.router.Part(name).Subscriber(s.config)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -106,13 +107,13 @@ func (s *Subscriber) drop(m *member) error {
 
 // Drain implements [transport.Subscriber]. Messages that wait at a gate go back to their broker.
 func (s *Subscriber) Drain(ctx context.Context) error {
-	return each(s.end(), func(m *member) error { return m.Drain(ctx) })
+	return broker.Together(s.end(), func(m *member) error { return m.Drain(ctx) })
 }
 
 // Close implements [transport.Subscriber].
 func (s *Subscriber) Close() error {
 	defer s.running.Wait()
-	return each(s.end(), (*member).Close)
+	return broker.Together(s.end(), (*member).Close)
 }
 
 func (s *Subscriber) end() []*member {

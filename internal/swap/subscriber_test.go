@@ -9,6 +9,7 @@ import (
 
 	"github.com/ThreeDotsLabs/watermill/message"
 
+	"github.com/seambus/seambus/internal/broker"
 	"github.com/seambus/seambus/internal/db/dialect"
 	"github.com/seambus/seambus/internal/flow/stopping"
 	"github.com/seambus/seambus/internal/testkit/await"
@@ -51,7 +52,7 @@ func (m *manual) deliver(ctx context.Context, id string) *message.Message {
 func readBoth(t *testing.T) (to *manual, merged <-chan *message.Message) {
 	from := &manual{messages: make(chan *message.Message)}
 	to = &manual{messages: make(chan *message.Message)}
-	r, err := NewRouter(map[string]transport.Transport{"a": from, "b": to}, "a", map[string]Route{"orders": {Transport: "b", From: "a"}})
+	r, err := NewRouter(map[string]transport.Transport{"a": from, "b": to}, "a", map[string]broker.Route{"orders": {Transport: "b", From: "a"}})
 	if err != nil {
 		t.Fatal(err)
 	}

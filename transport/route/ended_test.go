@@ -14,8 +14,8 @@ import (
 	"github.com/seambus/seambus/bus"
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/inbox"
+	"github.com/seambus/seambus/internal/broker"
 	"github.com/seambus/seambus/internal/ops/swapstatus"
-	"github.com/seambus/seambus/internal/swap"
 	"github.com/seambus/seambus/internal/testkit/await"
 	"github.com/seambus/seambus/internal/testkit/dialecttest"
 	"github.com/seambus/seambus/internal/testkit/testlevel"
@@ -93,7 +93,7 @@ func (s *scene) service() verify.Service {
 
 func (s *scene) wantSwapStatus(topic route.Topic, want string) {
 	s.t.Helper()
-	routes := map[string]swap.Route{"": {Transport: "a"}, "orders": {Transport: topic.Transport, From: topic.From}}
+	routes := map[string]broker.Route{"": {Transport: "a"}, "orders": {Transport: topic.Transport, From: topic.From}}
 	got, err := swapstatus.Read(s.t.Context(), []swapstatus.Service{{Service: s.service(), Routes: routes}}, swapstatus.Options{})
 	if check(s.t, err); got[0].State != want {
 		s.t.Errorf("got %s, want %s: %+v", got[0].State, want, got[0].Parts)

@@ -6,6 +6,7 @@ package route
 import (
 	"fmt"
 
+	"github.com/seambus/seambus/internal/broker"
 	"github.com/seambus/seambus/internal/swap"
 	"github.com/seambus/seambus/transport"
 )
@@ -28,9 +29,9 @@ type Topic struct {
 // topic's own transport, and check the steps of a change. Outboxes and inboxes store the names, so a
 // broker must keep its name, and have the same one in all services.
 func New(transports map[string]transport.Transport, fallback string, topics map[string]Topic) (transport.Transport, error) {
-	routes := make(map[string]swap.Route, len(topics))
+	routes := make(map[string]broker.Route, len(topics))
 	for name, t := range topics {
-		routes[name] = swap.Route(t)
+		routes[name] = broker.Route(t)
 	}
 	r, err := swap.NewRouter(transports, fallback, routes)
 	if err != nil {

@@ -1,14 +1,18 @@
 package transporttest
 
-import "github.com/seambus/seambus/transport"
+import (
+	"errors"
+
+	"github.com/seambus/seambus/internal/broker"
+	"github.com/seambus/seambus/transport"
+)
 
 func beginsWithNew(e *env) {
 	begin := func(t transport.Transport) (set bool) {
-		b, ok := t.(transport.Beginner)
-		if !ok {
+		began, err := broker.Of(t).BeginWithNew(e.ctx, e.topic, groupName)
+		if errors.Is(err, errors.ErrUnsupported) {
 			e.failf("is declared, but the transport does not implement transport.Beginner")
 		}
-		began, err := b.BeginWithNew(e.ctx, e.topic, groupName)
 		e.must(err)
 		return !began.IsZero()
 	}

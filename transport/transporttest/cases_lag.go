@@ -1,10 +1,13 @@
 package transporttest
 
-import "github.com/seambus/seambus/transport"
+import (
+	"github.com/seambus/seambus/internal/broker"
+	"github.com/seambus/seambus/transport"
+)
 
 func lagCounted(e *env) {
-	t, ok := e.transport.(transport.Lagger)
-	if !ok {
+	t := broker.Of(e.transport)
+	if !t.Can(broker.Lag) {
 		e.failf("is declared, but the transport does not implement transport.Lagger")
 	}
 	m := e.join(4)

@@ -6,13 +6,14 @@ import (
 
 	"github.com/ThreeDotsLabs/watermill/message"
 
+	"github.com/seambus/seambus/internal/broker"
 	"github.com/seambus/seambus/transport"
 )
 
 // peekInOrder checks the order on which package verify relies. A transport need not be a Peeker.
 func peekInOrder(e *env) {
-	t, ok := e.transport.(transport.Peeker)
-	if !ok || e.transport.Capabilities().Unordered {
+	t := broker.Of(e.transport)
+	if !t.Can(broker.Peek) || e.transport.Capabilities().Unordered {
 		return
 	}
 	m := e.join(1)

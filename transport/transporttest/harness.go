@@ -28,6 +28,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/seambus/seambus/internal/broker"
 	"github.com/seambus/seambus/transport"
 )
 
@@ -164,7 +165,7 @@ func declared(e *env) {
 	wrong(Limits, e.declares(Limits) && !limits, "is declared, but the transport declares no limit for message bytes")
 	wrong(Limits, !e.declares(Limits) && limits, "is not declared, but the transport declares a limit for message bytes")
 	wrong(Settled, !e.declares(Settled) && !caps.Durable, "is not declared, though the transport is not durable")
-	_, tells := e.transport.(transport.Lagger)
+	tells := broker.Of(e.transport).Can(broker.Lag)
 	wrong(Lag, !e.declares(Lag) && tells, "is not declared, though the transport is a transport.Lagger")
 	if caps.Name == "" {
 		errs = append(errs, errors.New("the transport's capabilities have no name"))

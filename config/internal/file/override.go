@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/seambus/seambus/internal/broker"
 	"github.com/seambus/seambus/internal/safetext/password"
 )
 
@@ -109,7 +110,7 @@ func (d *decoder) keys(t reflect.Type, at *node, slash, others bool) (all [][]st
 	case isTransport(t):
 		for s := range settingsOf(d.source.Drivers) {
 			inURL := func(scheme string) bool { return at != nil && strings.HasPrefix(at.text, scheme) }
-			if name := s.Scheme(); others || at.child(name) != nil || slices.ContainsFunc(schemesOf(s), inURL) {
+			if name := s.Scheme(); others || at.child(name) != nil || slices.ContainsFunc(broker.SettingsOf(s).URLSchemes(), inURL) {
 				below(name, reflect.TypeOf(s), false)
 			}
 		}

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/seambus/seambus/internal/broker"
 	"github.com/seambus/seambus/transport"
 )
 
@@ -156,7 +157,7 @@ func describeTransport(drivers []transport.Driver) *schema {
 	blocks := &schema{Type: "object", Properties: make(map[string]*schema), Least: 1, Most: 1, Others: false}
 	var schemes []string
 	for settings := range settingsOf(drivers) {
-		schemes = append(schemes, schemesOf(settings)...)
+		schemes = append(schemes, broker.SettingsOf(settings).URLSchemes()...)
 		blocks.Properties[settings.Scheme()] = object(reflect.ValueOf(settings).Elem(), drivers).allowEmpty()
 	}
 	link := &schema{Type: "string", Pattern: `^(` + strings.Join(schemes, "|") + `)(://|$)|^[a-z][a-z0-9-]*$|` + referencePattern}

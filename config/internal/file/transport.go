@@ -11,9 +11,9 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/seambus/seambus/internal/broker"
 	"github.com/seambus/seambus/internal/nodriver"
 	"github.com/seambus/seambus/internal/safetext/spelling"
-	"github.com/seambus/seambus/internal/swap"
 	"github.com/seambus/seambus/transport"
 )
 
@@ -37,7 +37,7 @@ func (d *decoder) namedDefault(root *node) string {
 func transportNames(root *node) (names []string) {
 	if n := root.child("transports"); n != nil {
 		for _, e := range n.keys {
-			if swap.ValidName(e.name) {
+			if broker.ValidName(e.name) {
 				names = append(names, e.name)
 			}
 		}
@@ -102,7 +102,7 @@ func isStandIn(s transport.Settings) bool {
 func (d *decoder) standsIn(key, name string) bool {
 	var known []string
 	for s := range settingsOf(d.source.Drivers) {
-		known = append(known, schemesOf(s)...)
+		known = append(known, broker.SettingsOf(s).URLSchemes()...)
 	}
 	if key == "transport" {
 		known = append(known, d.declared...)
@@ -271,19 +271,11 @@ func (d *decoder) urlReader(scheme string) transport.Settings {
 		return nil
 	}
 	for s := range settingsOf(d.source.Drivers) {
-		if slices.Contains(schemesOf(s), scheme) {
+		if slices.Contains(broker.SettingsOf(s).URLSchemes(), scheme) {
 			return s
 		}
 	}
 	return nil
-}
-
-// schemesOf returns the schemes of all URLs that select s.
-func schemesOf(s transport.Settings) []string {
-	if r, ok := s.(transport.URLReader); ok {
-		return append([]string{s.Scheme()}, r.URLSchemes()...)
-	}
-	return []string{s.Scheme()}
 }
 
 // ownForm converts a broker's standard URL into the URL form of its driver. The driver sees the values of
@@ -308,7 +300,7 @@ func (d *decoder) ownForm(s transport.Settings, p parts) (parts, error) {
 	if p.user != "" {
 		u.User = url.User(p.user)
 	}
-	keys, err := s.(transport.URLReader).ReadURL(u)
+	keys, err := broker.SettingsOf(s).ReadURL(u)
 	if err != nil {
 		return parts{}, err
 	}

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/seambus/seambus/internal/broker"
 	"github.com/seambus/seambus/internal/db/dialect"
 	"github.com/seambus/seambus/internal/store/inboxstore"
 	"github.com/seambus/seambus/internal/swap"
@@ -27,7 +28,7 @@ type Router interface {
 
 // router returns nil if the service's broker tells nothing about routes.
 func (s *Service) router() Router {
-	if r, ok := s.Broker.(*swap.Router); ok {
+	if r, ok := s.Broker.(broker.Transport); ok && r.Routes() != nil {
 		return ownRouter{r}
 	}
 	r, _ := s.Broker.(Router)
@@ -35,12 +36,12 @@ func (s *Service) router() Router {
 }
 
 // ownRouter is the transport that a program has given to its console.
-type ownRouter struct{ router *swap.Router }
+type ownRouter struct{ router broker.Transport }
 
-func (r ownRouter) Transports(topic string) []string { return r.router.Route(topic).Names() }
+func (r ownRouter) Transports(topic string) []string { return r.router.Routes().Route(topic).Names() }
 
 func (r ownRouter) InspectEach(ctx context.Context, sub transport.Subscription) ([]transport.GroupState, error) {
-	return swap.InspectEach(ctx, r.router, sub.Topic, sub.Group)
+	return r.router.InspectEach(ctx, sub.Topic, sub.Group)
 }
 
 func (r ownRouter) Skipped(ctx context.Context, in *swap.Inbox, sub transport.Subscription) error {
@@ -88,7 +89,7 @@ func withoutCopies(onOld, onNew transport.GroupState, beforeChange bool) (_ tran
 	if !reads(onNew, onOld) || awaitsRecord {
 		leaveOut(&onNew, unreadOnNew)
 	}
-	return swap.Larger(onOld, onNew), copies
+	return broker.Larger(onOld, onNew), copies
 }
 
 // copiesSince returns when an outbox began its change of broker, if the search is only about the messages that
@@ -135,7 +136,7 @@ func (f *Facts) beforeChange(ctx context.Context, s *Service, sub transport.Subs
 	}
 	stored, err := s.progressOf(ctx, sub)
 	names := f.Transports(sub.Topic)
-	route := swap.Route{From: names[0], Transport: names[1]}
+	route := broker.Route{From: names[0], Transport: names[1]}
 	return err == nil && !route.HasUsed(route.Transport, stored.Route, "")
 }
 

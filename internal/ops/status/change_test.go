@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/seambus/seambus/inbox"
+	"github.com/seambus/seambus/internal/broker"
 	"github.com/seambus/seambus/internal/swap"
 	"github.com/seambus/seambus/transport"
 	"github.com/seambus/seambus/transport/memory"
@@ -54,7 +55,7 @@ func TestAGroupInAChangeIsJudgedOnTheBrokersThatItReads(t *testing.T) {
 		"stalled on one of both":        {runs, stuck, nil, false, nil, "critical stalled {5 4m0s 1}"},
 	} {
 		brokers := map[string]transport.Transport{"old": fixed{memory.New(), c.onOld}, "new": fixed{memory.New(), c.onNew}}
-		router, err := swap.NewRouter(brokers, "old", map[string]swap.Route{mail.Topic: {Transport: "new", From: "old"}})
+		router, err := swap.NewRouter(brokers, "old", map[string]broker.Route{mail.Topic: {Transport: "new", From: "old"}})
 		if err != nil {
 			t.Fatal(err)
 		}

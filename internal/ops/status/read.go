@@ -6,10 +6,10 @@ import (
 	"sync"
 	"time"
 
+	"github.com/seambus/seambus/internal/broker"
 	"github.com/seambus/seambus/internal/db/dialect"
 	"github.com/seambus/seambus/internal/store/inboxstore"
 	"github.com/seambus/seambus/internal/store/outboxstore"
-	"github.com/seambus/seambus/internal/swap"
 	"github.com/seambus/seambus/outbox"
 	"github.com/seambus/seambus/transport"
 )
@@ -152,12 +152,12 @@ func (g *GroupFacts) count(ctx context.Context, s *Service, sub transport.Subscr
 	g.follow(&before)
 }
 
-func findMissing(ctx context.Context, broker transport.Inspector, sub transport.Subscription) (string, error) {
-	switch b := broker.(type) {
+func findMissing(ctx context.Context, from transport.Inspector, sub transport.Subscription) (string, error) {
+	switch b := from.(type) {
 	case transport.Finder:
 		return b.FindMissing(ctx, sub.Topic, sub.Group)
 	case transport.Transport:
-		return swap.FindMissing(ctx, b, sub.Topic, sub.Group)
+		return broker.Of(b).FindMissing(ctx, sub.Topic, sub.Group)
 	}
 	return "", nil
 }

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/seambus/seambus/inbox"
-	"github.com/seambus/seambus/internal/swap"
+	"github.com/seambus/seambus/internal/broker"
 	"github.com/seambus/seambus/outbox"
 	"github.com/seambus/seambus/transport"
 )
@@ -62,9 +62,8 @@ type Hider interface {
 
 // Opaque reports whether t keeps the messages of a topic, but does not show them.
 func Opaque(t transport.Transport, topic string) bool {
-	t = swap.TransportFor(t, topic)
-	_, shows := t.(transport.Peeker)
-	return t != nil && !shows && t.Capabilities().Durable
+	of := broker.Of(t).For(topic)
+	return !of.Can(broker.Peek) && of.Capabilities().Durable
 }
 
 func (s *Service) opaque(topic string) bool {
@@ -85,10 +84,7 @@ type Delayer interface {
 
 // LagDelay returns how old the lag may be that t tells for a topic.
 func LagDelay(t transport.Transport, topic string) time.Duration {
-	if t = swap.TransportFor(t, topic); t == nil {
-		return 0
-	}
-	return t.Capabilities().LagDelay
+	return broker.Of(t).For(topic).Capabilities().LagDelay
 }
 
 func (s *Service) lagDelay(topic string) time.Duration {

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/seambus/seambus/internal/broker"
 	"github.com/seambus/seambus/internal/swap"
 )
 
@@ -21,7 +22,7 @@ const (
 // Topic is the report about one topic.
 type Topic struct {
 	Topic string `json:"topic"`
-	swap.Route
+	broker.Route
 	State string `json:"state"`
 	Parts []Part `json:"parts"`
 	// Next says what is safe to do.
@@ -71,15 +72,15 @@ func (f *facts) judge() Topic {
 }
 
 // target returns the change that is under way, or else where the topic is published to.
-func (f *facts) target() swap.Route {
-	var all []swap.Route
+func (f *facts) target() broker.Route {
+	var all []broker.Route
 	for i := range f.services {
 		all = append(all, f.services[i].route(f.topic))
 	}
 	for i := range f.plans {
 		all = append(all, f.plans[i].Route)
 	}
-	if i := slices.IndexFunc(all, func(r swap.Route) bool { return r.From != "" }); i >= 0 {
+	if i := slices.IndexFunc(all, func(r broker.Route) bool { return r.From != "" }); i >= 0 {
 		return all[i]
 	}
 	if len(f.plans) > 0 {
@@ -92,7 +93,7 @@ func deploy(from, to string) string {
 	return fmt.Sprintf("deploy it with transport: %s, from: %s", to, from)
 }
 
-func (p *plan) judge(target swap.Route) (state, text string) {
+func (p *plan) judge(target broker.Route) (state, text string) {
 	text = "publishes to " + p.String()
 	switch {
 	case p.Interrupted:
@@ -103,7 +104,7 @@ func (p *plan) judge(target swap.Route) (state, text string) {
 	return Ready, text
 }
 
-func (f *facts) judgeGroup(g *group, target swap.Route) (state, text string) {
+func (f *facts) judgeGroup(g *group, target broker.Route) (state, text string) {
 	p, configured := g.progress, g.service.route(f.topic)
 	switch {
 	case !configured.Uses(target.Transport) && p != nil:

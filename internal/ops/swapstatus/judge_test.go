@@ -6,6 +6,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/seambus/seambus/internal/broker"
 	"github.com/seambus/seambus/internal/db/dialect"
 	"github.com/seambus/seambus/internal/store/inboxstore"
 	"github.com/seambus/seambus/internal/swap"
@@ -16,8 +17,8 @@ import (
 
 // passed returns the facts of a change whose only group has passed its gate.
 func passed() *facts {
-	both, change := swap.Route{Transport: "b", From: "a"}, swap.Change{From: "a", To: "b", Began: 2, Follows: true}
-	services := []Service{{Routes: map[string]swap.Route{"": {Transport: "a"}, "orders": both}}}
+	both, change := broker.Route{Transport: "b", From: "a"}, swap.Change{From: "a", To: "b", Began: 2, Follows: true}
+	services := []Service{{Routes: map[string]broker.Route{"": {Transport: "a"}, "orders": both}}}
 	return &facts{
 		topic: "orders", services: services, plans: []plan{{swap.Plan{Route: both, Change: change}, &services[0]}},
 		groups: []*group{{

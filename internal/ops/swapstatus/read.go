@@ -14,6 +14,7 @@ import (
 
 	"github.com/ThreeDotsLabs/watermill/message"
 
+	"github.com/seambus/seambus/internal/broker"
 	"github.com/seambus/seambus/internal/db/dbpool"
 	"github.com/seambus/seambus/internal/db/dialect"
 	"github.com/seambus/seambus/internal/store/inboxstore"
@@ -27,10 +28,10 @@ import (
 type Service struct {
 	verify.Service
 	// Routes has the routes by topic. The empty name stands for all other topics.
-	Routes map[string]swap.Route
+	Routes map[string]broker.Route
 }
 
-func (s *Service) route(topic string) swap.Route { return cmp.Or(s.Routes[topic], s.Routes[""]) }
+func (s *Service) route(topic string) broker.Route { return cmp.Or(s.Routes[topic], s.Routes[""]) }
 
 // Options are those of `seambus swap status`.
 type Options struct {

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/seambus/seambus/internal/broker"
 	"github.com/seambus/seambus/internal/flow/together"
 	"github.com/seambus/seambus/transport"
 )
@@ -60,7 +61,7 @@ func (c *collector) withEnds(ctx context.Context, sub Subscription) Subscription
 		b := c.broker(ctx, name)
 		end := c.end(ctx, b, sub.Topic, sub.Group)
 		state := b.groups[sub.Subscription]
-		if inspector, ok := b.Transport.(transport.Inspector); ok && (sub.Starved || !sub.Declared) {
+		if inspector := broker.Of(b.Transport); inspector.Can(broker.Inspect) && (sub.Starved || !sub.Declared) {
 			if found, err := inspector.Inspect(ctx, sub.Topic, sub.Group); err == nil { // it fails also for a missing topic
 				state = found
 			}
@@ -97,16 +98,16 @@ func (c *collector) readSends(ctx context.Context, others []string) {
 // end returns where a group reads a topic or, for an empty group, where the topic is published.
 func (c *collector) end(ctx context.Context, b *askedBroker, topic, group string) End {
 	namer := b.Namer
-	if open, ok := b.Transport.(transport.Namer); ok { // it also knows the queues of the subscriptions
+	if open := broker.Of(b.Transport); open.Can(broker.Names) { // it also knows the queues of the subscriptions
 		namer = open
 	}
 	onBroker, groupOnBroker := namesOnBroker(namer, topic, group)
 	end := End{Transport: b.name, Kind: b.Kind, Name: cmp.Or(b.Where, fmt.Sprintf("%q on %s", onBroker, b.Kind))}
-	switch identifier, identifies := b.Transport.(transport.Identifier); {
+	switch identifier := broker.Of(b.Transport); {
 	case b.id != "":
 		end.Topic = fmt.Sprintf("%s %q %q", b.Kind, b.id, onBroker)
 		end.Group = end.Topic + " " + groupOnBroker
-	case identifies:
+	case identifier.Can(broker.Identify):
 		if id, err := identifier.Identify(ctx, topic, group); !c.failed("transport "+b.name, err) {
 			end.Identity = id
 		}

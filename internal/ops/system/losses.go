@@ -6,6 +6,7 @@ import (
 	"errors"
 	"slices"
 
+	"github.com/seambus/seambus/internal/broker"
 	"github.com/seambus/seambus/internal/db/dbpool"
 	"github.com/seambus/seambus/internal/flow/together"
 	"github.com/seambus/seambus/internal/safetext/errtext"
@@ -67,7 +68,7 @@ type use struct {
 	// published is nil for a group. It may scan the outbox, so it is called only if the topic may be missing.
 	published func() (bool, error)
 	// stored reads the route of the group's progress or the outbox's plan.
-	stored func() (swap.Route, error)
+	stored func() (broker.Route, error)
 }
 
 func (c *collector) uses(ctx context.Context, topics []string) (all []use) {
@@ -75,7 +76,7 @@ func (c *collector) uses(ctx context.Context, topics []string) (all []use) {
 	c.failed("inbox", c.readSubscriptions(ctx))
 	for _, sub := range c.Subscriptions {
 		if sub.Known {
-			all = append(all, use{Subscription: sub.Subscription, inMemory: sub.InMemory, stored: func() (swap.Route, error) {
+			all = append(all, use{Subscription: sub.Subscription, inMemory: sub.InMemory, stored: func() (broker.Route, error) {
 				d := c.database(ctx, c.source.Inbox.Database)
 				progress, err := swap.NewInbox(inboxstore.NewRoutes(d.DB, d.dialect)).Read(ctx, sub.Subscription)
 				return progress.Route, err
@@ -94,7 +95,7 @@ func (c *collector) uses(ctx context.Context, topics []string) (all []use) {
 		}
 		for _, topic := range topics {
 			published := func() (bool, error) { return store.Topics.HasPublished(ctx, topic) }
-			all = append(all, use{Subscription: transport.Subscription{Topic: topic}, published: published, stored: func() (swap.Route, error) {
+			all = append(all, use{Subscription: transport.Subscription{Topic: topic}, published: published, stored: func() (broker.Route, error) {
 				d := c.database(ctx, box.Database)
 				plans, err := outboxstore.Routes{SQL: dbpool.NewRunner(d.DB, d.dialect, box.Prefix), In: d.DB}.Plans(ctx)
 				return plans[topic].Route, err
@@ -118,7 +119,7 @@ func (c *collector) losses(ctx context.Context, u use) (found []Finding) {
 			}
 			err = cmp.Or(err, unread)
 		}
-		if route != (swap.Route{Transport: fallback}) { // otherwise the user may have no right on the routes
+		if route != (broker.Route{Transport: fallback}) { // otherwise the user may have no right on the routes
 			stored, unread := u.stored()
 			if unread == nil && !route.HasUsed(name, stored, fallback) {
 				continue
@@ -136,7 +137,7 @@ func (c *collector) losses(ctx context.Context, u use) (found []Finding) {
 
 // lacks reports whether the broker lacks a part that a group needs or, for an empty group, the topic itself.
 func (c *collector) lacks(ctx context.Context, b *askedBroker, sub transport.Subscription) (bool, error) {
-	finder, finds := b.Transport.(transport.Finder)
+	finder := broker.Of(b.Transport)
 	switch {
 	case b.noTables, errors.Is(b.err, ErrNoFile):
 		return true, nil
@@ -147,7 +148,7 @@ func (c *collector) lacks(ctx context.Context, b *askedBroker, sub transport.Sub
 	case b.groups != nil:
 		_, listed := b.groups[sub]
 		return !listed, nil
-	case !finds:
+	case !finder.Can(broker.FindMissing):
 		return false, errNoFinder
 	case sub.Group == "":
 		return LacksTopic(ctx, b.Transport, sub.Topic)
@@ -167,10 +168,10 @@ func (c *collector) logLacks(ctx context.Context, log *Tables, topic string) (la
 // LacksTopic reports whether a broker is known to lack a topic. A transport answers only for a group. If two
 // groups that do not exist lack the same part, that part is the topic.
 func LacksTopic(ctx context.Context, t transport.Transport, topic string) (bool, error) {
-	one, err := swap.FindMissing(ctx, t, topic, "seambus-none-1")
+	one, err := broker.Of(t).FindMissing(ctx, topic, "seambus-none-1")
 	if one == "" || err != nil {
 		return false, err
 	}
-	other, err := swap.FindMissing(ctx, t, topic, "seambus-none-2")
+	other, err := broker.Of(t).FindMissing(ctx, topic, "seambus-none-2")
 	return one == other, err
 }

@@ -6,7 +6,7 @@ import (
 	"errors"
 	"time"
 
-	"github.com/seambus/seambus/internal/swap"
+	"github.com/seambus/seambus/internal/broker"
 	"github.com/seambus/seambus/transport"
 )
 
@@ -31,7 +31,7 @@ type Source struct {
 	Topics []string
 
 	// Route returns the transports of a topic. The empty name stands for the default.
-	Route func(topic string) swap.Route
+	Route func(topic string) broker.Route
 	// Databases and Brokers open each part by its name. A collection calls each function at most once.
 	Databases map[string]func(context.Context) (Database, error)
 	Brokers   map[string]func(context.Context) (Broker, error)

@@ -5,6 +5,7 @@ import (
 	"database/sql"
 	"encoding/json"
 
+	"github.com/seambus/seambus/internal/broker"
 	"github.com/seambus/seambus/internal/db/dbpool"
 	"github.com/seambus/seambus/internal/db/dialect"
 	"github.com/seambus/seambus/internal/swap"
@@ -104,8 +105,8 @@ func (r Routes) Published(ctx context.Context) ([]string, error) {
 // update stores the plans of a relay with this router, and returns them. The transaction must have
 // locked the leases. update calls claim, which gives the relay its leases. So no relay publishes by
 // a plan before all others can see it.
-func (r Routes) update(ctx context.Context, router *swap.Router, claim func() error) (map[string]swap.Plan, error) {
-	plans, err := router.UpdatePlans(ctx, r)
+func (r Routes) update(ctx context.Context, router *broker.Routes, claim func() error) (map[string]swap.Plan, error) {
+	plans, err := swap.UpdatePlans(ctx, router, r)
 	if err != nil {
 		return nil, err
 	}

@@ -6,10 +6,10 @@
   test: TestOnlyWhatWasSeenToBeFinishedIsReady
 
 - promise: The new broker of a change has lost nothing before the deployment.
-  file: internal/swap/router.go
+  file: internal/broker/routes.go
   old: 'return stored.Transport == name'
   new: 'return true'
-  package: internal/swap
+  package: internal/broker
   test: TestOnlyTransportsThatATopicHasReachedCountAsUsed
 
 - promise: A long call gets no second row from the file of its producer.

@@ -42,7 +42,7 @@ func allRunbooks() (all []runbook) {
 
 	add("Dead letters", fault{name: "redrive dead letters", cause: redriveDeadLetters}, mariadbSQL)
 	add("Try now, or give up now", fault{name: "end the delay of events", cause: endDelays}, postgresSQL)
-	add("Events that the broker refused", fault{name: "retry refused events", cause: retryRefusedEvents}, postgresSQS)
+	add("Events that cannot be published", fault{name: "retry refused events", cause: retryRefusedEvents}, postgresSQS)
 	add("Pause a subscription", fault{name: "pause a group", cause: pauseGroup}, postgresSQL)
 	add("Let a new group handle past events", fault{name: "backfill a new group", cause: backfillNewGroup}, postgresSQS)
 	add("Handle old events again", fault{name: "handle old events again", cause: handleAgain, prepare: countVersions}, postgresSQL)

@@ -5,8 +5,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/seambus/seambus/internal/broker"
 	"github.com/seambus/seambus/internal/testkit/await"
-	"github.com/seambus/seambus/transport"
 	"github.com/seambus/seambus/verify"
 )
 
@@ -54,7 +54,7 @@ func (s *Scene) wantInInbox(want int64) {
 func (s *Scene) CaughtUp() {
 	s.Helper()
 	await.That(s, "lag is 0", func() bool {
-		n, err := s.Broker.(transport.Lagger).Lag(s.Context(), "orders", "billing")
+		n, err := broker.Of(s.Broker).Lag(s.Context(), "orders", "billing")
 		return err == nil && n == 0
 	})
 }

@@ -11,9 +11,9 @@ import (
 	"github.com/ThreeDotsLabs/watermill/message"
 
 	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/internal/broker"
 	"github.com/seambus/seambus/internal/db/dialect"
 	"github.com/seambus/seambus/internal/safetext/errtext"
-	"github.com/seambus/seambus/internal/swap"
 	"github.com/seambus/seambus/transport"
 )
 
@@ -42,8 +42,8 @@ type topic struct {
 	late             bool      // the latest reading has found events in the outboxes
 }
 
-func (r *Reader) broker(t *topic) transport.Transport {
-	return swap.TransportFor(r.cfg.Transport, t.name)
+func (r *Reader) brokerOf(t *topic) broker.Transport {
+	return broker.Of(r.cfg.Transport).For(t.name)
 }
 
 // mark says that at a time the outboxes had published all events that were recorded before another.
@@ -115,7 +115,7 @@ func (r *Reader) readBroker(ctx context.Context, v *View, t *topic) {
 
 func (r *Reader) addPosition(ctx context.Context, v *View, t *topic, at position) {
 	reason := fmt.Sprintf("the broker has earlier events of topic %q", t.name)
-	usual := usualWait + r.broker(t).Capabilities().LagDelay
+	usual := usualWait + r.brokerOf(t).Capabilities().LagDelay
 	if at.reported {
 		usual += shortestProof
 		var err error
@@ -143,7 +143,7 @@ func (r *Reader) addPosition(ctx context.Context, v *View, t *topic, at position
 // ruledOut reports whether err says that the transport, its settings or its rights do not allow a
 // question. Each other error may pass.
 func ruledOut(err error) bool {
-	if both, ok := errors.AsType[*swap.PairError](err); ok {
+	if both, ok := errors.AsType[*broker.PairError](err); ok {
 		return ruledOut(both.Old) && ruledOut(both.New)
 	}
 	return !isOutage(err) && (errors.Is(err, errors.ErrUnsupported) || lacksRight(err))
@@ -158,18 +158,18 @@ var errNoLag = fmt.Errorf("the transport does not report its lag: %w", errors.Er
 // position uses the best that the transport has: the events themselves, the age of the oldest one, or
 // only their number.
 func (r *Reader) position(ctx context.Context, t *topic) (position, error) {
-	broker, asked := r.broker(t), time.Now()
-	delay := broker.Capabilities().LagDelay
+	from, asked := r.brokerOf(t), time.Now()
+	delay := from.Capabilities().LagDelay
 	empty := position{watermark: asked.Add(-delay), empty: true, seen: delay == 0}
 	backlog := false
-	if lagger, ok := broker.(transport.Lagger); ok { // cheaper than Inspect
-		lag, err := lagger.Lag(ctx, t.name, r.cfg.Group)
+	if from.Can(broker.Lag) { // cheaper than Inspect
+		lag, err := from.Lag(ctx, t.name, r.cfg.Group)
 		if err != nil || lag == 0 {
 			return empty, err
 		}
 		backlog = true
-		if peeker, ok := broker.(transport.Peeker); ok && lag <= peekMost {
-			switch since, found, err := r.peek(ctx, peeker, t.name); {
+		if from.Can(broker.Peek) && lag <= peekMost {
+			switch since, found, err := r.peek(ctx, from, t.name); {
 			case err == nil && found:
 				return position{watermark: since, seen: true}, nil
 			case err == nil:
@@ -179,7 +179,7 @@ func (r *Reader) position(ctx context.Context, t *topic) (position, error) {
 			}
 		}
 	}
-	state, err := swap.Inspect(ctx, broker, t.name, r.cfg.Group)
+	state, err := from.Inspect(ctx, t.name, r.cfg.Group)
 	switch {
 	case err != nil:
 		return position{backlog: backlog}, err

@@ -14,9 +14,9 @@ import (
 	"github.com/ThreeDotsLabs/watermill/message"
 
 	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/internal/broker"
 	"github.com/seambus/seambus/internal/db/dialect"
 	"github.com/seambus/seambus/internal/store/inboxstore"
-	"github.com/seambus/seambus/internal/swap"
 	"github.com/seambus/seambus/internal/testkit/await"
 	"github.com/seambus/seambus/internal/testkit/dialecttest"
 	"github.com/seambus/seambus/outbox"
@@ -106,8 +106,8 @@ func TestWhatEachKindOfBrokerTellsADeadline(t *testing.T) {
 		"unknown error":                {broker: counting{err: errUnknown}, waits: true},
 		"unknown error of Peek":        {broker: hiding{aging{one, after}, errUnknown}, waits: true},
 		"Peek ruled out":               {broker: hiding{aging{one, after}, errors.ErrUnsupported}},
-		"two brokers, both ruled out":  {broker: counting{err: &swap.PairError{Old: errors.ErrUnsupported, New: postgresError("42501")}}},
-		"two brokers, one fails":       {broker: counting{err: &swap.PairError{Old: errors.ErrUnsupported, New: errUnknown}}, waits: true},
+		"two brokers, both ruled out":  {broker: counting{err: &broker.PairError{Old: errors.ErrUnsupported, New: postgresError("42501")}}},
+		"two brokers, one fails":       {broker: counting{err: &broker.PairError{Old: errors.ErrUnsupported, New: errUnknown}}, waits: true},
 		"outage":                       {broker: counting{err: transport.ErrUnavailable}, waits: true},
 		"lag before any delivery":      {broker: one, waits: true},
 		"lag after an earlier event":   {broker: one, delivered: before, waits: true},

@@ -6,8 +6,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/seambus/seambus/internal/broker"
 	"github.com/seambus/seambus/internal/db/dialect"
-	"github.com/seambus/seambus/internal/swap"
 	"github.com/seambus/seambus/transport"
 )
 
@@ -100,13 +100,13 @@ func (r *Reader) Watch(ctx context.Context) {
 func (r *Reader) probe(ctx context.Context, topic string) (err error) {
 	ctx, cancel := context.WithTimeout(ctx, probePatience)
 	defer cancel()
-	switch broker := swap.TransportFor(r.cfg.Transport, topic).(type) {
-	case transport.Pinger:
-		if err = broker.Ping(ctx); !isOutage(err) {
+	switch from := broker.Of(r.cfg.Transport).For(topic); {
+	case from.Can(broker.Ping):
+		if err = from.Ping(ctx); !isOutage(err) {
 			return nil // Ping also reports lasting problems of other subscriptions
 		}
-	case transport.Lagger:
-		_, err = broker.Lag(ctx, topic, r.cfg.Group)
+	case from.Can(broker.Lag):
+		_, err = from.Lag(ctx, topic, r.cfg.Group)
 	}
 	return err
 }

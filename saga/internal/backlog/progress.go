@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/seambus/seambus/event"
-	"github.com/seambus/seambus/internal/swap"
 	"github.com/seambus/seambus/transport"
 )
 
@@ -252,7 +251,7 @@ func (r *Reader) measure(ctx context.Context, t *topic) report {
 	}
 	own := report{Group: p.group.advance(seen, false), Own: p.own.advance(seen, seen.open == 0)}
 
-	next := round{earliest: now.Add(-r.broker(t).Capabilities().LagDelay), left: state.Lag, grace: handOver}
+	next := round{earliest: now.Add(-r.brokerOf(t).Capabilities().LagDelay), left: state.Lag, grace: handOver}
 	if seen.any() && seen.earliest.Before(next.earliest) { // it may have finished after the count
 		next.earliest = seen.earliest
 	}
@@ -270,7 +269,7 @@ func (r *Reader) measure(ctx context.Context, t *topic) report {
 
 // count asks the broker. The lag is negative if it is unknown, or if the topic needs no round.
 func (r *Reader) count(ctx context.Context, t *topic) transport.GroupState {
-	state, err := swap.Inspect(ctx, r.broker(t), t.name, r.cfg.Group)
+	state, err := r.brokerOf(t).Inspect(ctx, t.name, r.cfg.Group)
 	switch {
 	case err != nil:
 		state.Lag = -1

@@ -28,6 +28,7 @@ import (
 	"time"
 
 	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/internal/broker"
 	"github.com/seambus/seambus/internal/flow/outboxlink"
 	"github.com/seambus/seambus/internal/private"
 	"github.com/seambus/seambus/internal/store/inboxstore"
@@ -188,7 +189,7 @@ func (r *Reader) read(ctx context.Context) *View {
 			readOutbox(ctx, v, box, name)
 		}
 		r.topics[name].noteOutboxes(v.Began, v.anyInstance[first:])
-		if err := r.cfg.Routes.Lacks(ctx, r.cfg.Transport, transport.Subscription{Topic: name, Group: r.cfg.Group}, r.plans...); err != nil {
+		if err := r.cfg.Routes.Lacks(ctx, broker.Of(r.cfg.Transport), transport.Subscription{Topic: name, Group: r.cfg.Group}, r.plans...); err != nil {
 			v.blockAllf("another broker may have earlier events of topic %q: %v", name, err)
 		}
 		r.readBroker(ctx, v, r.topics[name])

@@ -1,4 +1,4 @@
-package latestart_test
+package broker_test
 
 import (
 	"context"
@@ -8,12 +8,12 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/seambus/seambus/internal/latestart"
+	"github.com/seambus/seambus/internal/broker"
 	"github.com/seambus/seambus/internal/testkit/await"
 	"github.com/seambus/seambus/transport"
 )
 
-type sketch struct{ latestart.Sketch }
+type sketch struct{ broker.Sketch }
 
 func (sketch) Capabilities() transport.Capabilities { return transport.Capabilities{Name: "far"} }
 
@@ -23,7 +23,7 @@ func TestSilentBrokerDelaysTheStartByFiveSecondsAndTheStopNotAtAll(t *testing.T)
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		began := time.Now()
-		s := latestart.Start(t.Context(), sketch{}, discard, func(ctx context.Context, _ func()) (transport.Transport, error) {
+		s := broker.StartLate(t.Context(), sketch{}, discard, func(ctx context.Context, _ func()) (transport.Transport, error) {
 			<-ctx.Done()
 			return nil, ctx.Err()
 		})
@@ -42,7 +42,7 @@ func TestSilentBrokerDelaysTheStartByFiveSecondsAndTheStopNotAtAll(t *testing.T)
 func TestStartWaitsForTheChecksOfABrokerThatAnswers(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		s := latestart.Start(t.Context(), sketch{}, discard, func(_ context.Context, answered func()) (transport.Transport, error) {
+		s := broker.StartLate(t.Context(), sketch{}, discard, func(_ context.Context, answered func()) (transport.Transport, error) {
 			answered()
 			await.Work(time.Minute)
 			return nil, transport.ErrRefused

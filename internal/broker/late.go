@@ -1,13 +1,4 @@
-// Package latestart lets a service start before its broker answers.
-//
-// A [Transport] opens the real transport in the background, and tries again until that succeeds.
-// Until then it knows what the settings promise, and each call that needs the broker fails as in an
-// outage. Afterwards it passes each call on. Whether a broker is unreachable or refuses is decided
-// by its own transport alone, with [transport.ErrUnreachable].
-//
-// standin.go opens the transport, and calls.go passes the calls on. A bus repeats Subscribe itself,
-// because some transports first call their broker there; see bus/late.go.
-package latestart
+package broker
 
 import (
 	"context"
@@ -25,9 +16,9 @@ import (
 // Patience is how long a start waits for a broker that neither answers nor fails.
 const Patience = 5 * time.Second
 
-// Applies reports whether a transport has a broker of its own, which may be away while the process
+// HasOwnServer reports whether a transport has a broker of its own, which may be away while the process
 // and its databases work.
-func Applies(caps transport.Capabilities) bool { return caps.Durable && !caps.InDatabase }
+func HasOwnServer(caps transport.Capabilities) bool { return caps.Durable && !caps.InDatabase }
 
 // Pause waits after the given number of failed attempts, for at most five seconds. It returns false
 // if ctx ends first.
@@ -48,8 +39,14 @@ type Sketch interface {
 	transport.Namer
 }
 
-// Transport stands in for a transport that may not be open yet. It is safe for concurrent use.
-type Transport struct {
+// Late lets a service start before its broker answers. It is safe for concurrent use.
+//
+// It opens the real transport in the background, and tries again until that succeeds. Until then it knows
+// what the settings promise, and each call that needs the broker fails as in an outage. Whether a broker is
+// unreachable or refuses is decided by its own transport alone, with [transport.ErrUnreachable].
+//
+// A bus repeats Subscribe itself, because some transports first call their broker there; see bus/late.go.
+type Late struct {
 	sketch Sketch
 	first  *state // before the end of the first attempt
 	latest atomic.Pointer[state]
@@ -70,10 +67,10 @@ func (s *state) refused() bool { return s.err != nil && !errors.Is(s.err, transp
 // Open opens the real transport. It may call answered as soon as the broker has answered.
 type Open func(ctx context.Context, answered func()) (transport.Transport, error)
 
-// Start calls open in the background until it succeeds, or until Close. It goes on after a refusal
+// StartLate calls open in the background until it succeeds, or until Close. It goes on after a refusal
 // too, for a program that runs only a relay. open gets the values of ctx, but not its end.
-func Start(ctx context.Context, sketch Sketch, log *slog.Logger, open Open) *Transport {
-	t := &Transport{sketch: sketch, ended: make(chan struct{})}
+func StartLate(ctx context.Context, sketch Sketch, log *slog.Logger, open Open) *Late {
+	t := &Late{sketch: sketch, ended: make(chan struct{})}
 	t.first = &state{err: fmt.Errorf("%s: %w", sketch.Capabilities().Name, transport.ErrUnreachable), outdated: make(chan struct{})}
 	t.latest.Store(t.first)
 	ctx, t.stop = context.WithCancel(context.WithoutCancel(ctx))
@@ -81,7 +78,7 @@ func Start(ctx context.Context, sketch Sketch, log *slog.Logger, open Open) *Tra
 	return t
 }
 
-func (t *Transport) run(ctx context.Context, log *slog.Logger, open Open) {
+func (t *Late) run(ctx context.Context, log *slog.Logger, open Open) {
 	defer close(t.ended)
 	for attempt := 1; ; attempt++ {
 		now := &state{outdated: make(chan struct{})}
@@ -107,7 +104,7 @@ func (t *Transport) run(ctx context.Context, log *slog.Logger, open Open) {
 
 // Await is like Tried, but returns after [Patience] if the broker has not answered at all. That
 // time begins at since.
-func (t *Transport) Await(ctx context.Context, since time.Time) error {
+func (t *Late) Await(ctx context.Context, since time.Time) error {
 	patience, cancel := context.WithDeadline(ctx, since.Add(Patience))
 	defer cancel()
 	if err := t.Tried(patience); !t.heard.Load() {
@@ -117,7 +114,7 @@ func (t *Transport) Await(ctx context.Context, since time.Time) error {
 }
 
 // Tried waits until the first attempt has ended, or until ctx ends. It returns the latest error.
-func (t *Transport) Tried(ctx context.Context) error {
+func (t *Late) Tried(ctx context.Context) error {
 	select {
 	case <-t.first.outdated:
 	case <-ctx.Done():
@@ -126,11 +123,11 @@ func (t *Transport) Tried(ctx context.Context) error {
 }
 
 // Err says why the transport is not open, or returns nil.
-func (t *Transport) Err() error { return t.latest.Load().err }
+func (t *Late) Err() error { return t.latest.Load().err }
 
 // Refusal waits until an attempt fails although the broker is reachable, and returns its error. It
 // returns nil when ctx ends.
-func (t *Transport) Refusal(ctx context.Context) error {
+func (t *Late) Refusal(ctx context.Context) error {
 	for {
 		s := t.latest.Load()
 		if s.refused() {
@@ -144,18 +141,32 @@ func (t *Transport) Refusal(ctx context.Context) error {
 	}
 }
 
-// Real returns the transport for which t stands in, if that is open. Otherwise it returns t.
-func Real(t transport.Transport) transport.Transport {
-	if s, ok := t.(*Transport); ok {
-		if opened := s.latest.Load().opened; opened != nil {
-			return opened
-		}
+// open returns the real transport, or says why it is not open.
+func (t *Late) open() (transport.Transport, error) {
+	s := t.latest.Load()
+	if s.opened != nil {
+		return s.opened, nil
 	}
-	return t
+	select {
+	case <-t.ended:
+		if t.Err() != nil { // otherwise it was opened just now
+			return nil, fmt.Errorf("%s: %w", t.sketch.Capabilities().Name, transport.ErrClosed)
+		}
+	default:
+	}
+	return nil, s.err
+}
+
+// Capabilities returns what the settings promise, until the transport is open.
+func (t *Late) Capabilities() transport.Capabilities {
+	if opened := t.latest.Load().opened; opened != nil {
+		return opened.Capabilities()
+	}
+	return t.sketch.Capabilities()
 }
 
 // Close ends the attempts, and closes the transport if it is open.
-func (t *Transport) Close() error {
+func (t *Late) Close() error {
 	t.stop()
 	<-t.ended
 	if opened := t.latest.Load().opened; opened != nil {
