@@ -11,7 +11,7 @@ import (
 // connPatience is how long claimBesideGaps waits for a second connection.
 const connPatience = 100 * time.Millisecond
 
-// claimBesideGaps is claimNew for [database.LocksGaps]. It reads on a second connection, because
+// claimBesideGaps is claimNew for [Store.LocksGaps]. It reads on a second connection, because
 // otherwise no dead letter could be stored while the handler runs. It reads in the transaction if
 // the pool has no free connection.
 func (s *Claims) claimBesideGaps(ctx context.Context, tx *sql.Tx, e Event) (Claim, error) {

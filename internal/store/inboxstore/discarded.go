@@ -10,7 +10,7 @@ import (
 	"github.com/seambus/seambus/internal/events/header"
 )
 
-// unread is a discarded letter without a source.
+// unread is a discarded letter without a source; see unreadable.go.
 type unread struct {
 	key     string
 	headers message.Metadata

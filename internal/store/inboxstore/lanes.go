@@ -40,7 +40,8 @@ const (
 	replayHeld  = `UPDATE seambus_held SET state = 'replay', up_to = 0, not_before = ` + atOnce + ` WHERE ` + ofLane + ` AND state = 'held'`
 )
 
-// lockLane locks the row of a lane. It inserts a missing row, so settle must follow.
+// lockLane locks the row of a lane. It inserts a missing row as held, so settle must follow unless
+// the lane is to stay held.
 func (s *Lanes) lockLane(ctx context.Context, tx *sql.Tx, l Lane) error {
 	_, err := s.Exec(ctx, tx, `INSERT INTO seambus_held (grp, topic, partition_key, state, since) VALUES ($1, $2, $3, 'held', {now})
 ON CONFLICT (grp, topic, partition_key) DO UPDATE SET touched = seambus_held.touched + 1`, l.Group, l.Topic, l.Key)

@@ -16,7 +16,7 @@ const answers = ` IN (0, ` + dialect.ServerID + `)`
 // EmptyWrite changes no row, and a read-only server refuses it.
 const EmptyWrite = `DELETE FROM seambus_inbox WHERE 1 = 0`
 
-// trialSize is the size of the row of [database.TryWrite]. A small row would fit into a page that has room.
+// trialSize is the size of the row of [Store.TryWrite]. A small row would fit into a page that has room.
 const trialSize = 128 << 10
 
 // TryWrite writes a row that needs new space, and deletes it in the same transaction. It commits, because

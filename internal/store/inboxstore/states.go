@@ -124,7 +124,7 @@ type Record struct {
 
 // Change locks the event of p for c, and calls write with the event's record. write must ask the
 // table whether its change is allowed. Then Change derives the state of the lane from its events.
-// The transaction must have [database.OwnLevel].
+// The transaction must have [Store.OwnLevel].
 func (s *ParkedEvents) Change(ctx context.Context, tx *sql.Tx, p *Parked, c Change, write func(Record) error) error {
 	if err := s.lockID(ctx, tx, p.Event(), c.To()); err != nil {
 		return err

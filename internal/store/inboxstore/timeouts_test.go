@@ -94,16 +94,17 @@ func openOnFake(t *testing.T) (*fakePgx, *store.Store, *sql.Tx) {
 	return server, s, tx
 }
 
-// fakePgx is a driver with empty tables, which notes the timeout of each statement about them.
+// fakePgx is a driver with empty tables, which notes the deadline of each statement about them.
 // Package dialect takes it for PostgreSQL because of its name. SQLite would get no timeouts.
 type fakePgx struct{ sent []sentStatement }
 
 type sentStatement struct {
-	text    string
-	timeout time.Duration
+	text     string
+	deadline time.Time
 }
 
-// wantTimeout checks the statements since its last call. err is their result.
+// wantTimeout checks the statements since its last call. err is their result. It needs a synctest
+// bubble, in which no time has passed since they were sent.
 func (f *fakePgx) wantTimeout(t *testing.T, want time.Duration, err error) {
 	t.Helper()
 	if err != nil && !errors.Is(err, sql.ErrNoRows) {
@@ -113,8 +114,8 @@ func (f *fakePgx) wantTimeout(t *testing.T, want time.Duration, err error) {
 		t.Error("the call has sent no statement")
 	}
 	for _, s := range f.sent {
-		if s.timeout != want {
-			t.Errorf("the timeout is %v, want %v: %s", s.timeout, want, s.text)
+		if got := time.Until(s.deadline); got != want {
+			t.Errorf("the timeout is %v, want %v: %s", got, want, s.text)
 		}
 	}
 	f.sent = nil
@@ -122,7 +123,7 @@ func (f *fakePgx) wantTimeout(t *testing.T, want time.Duration, err error) {
 
 func (f *fakePgx) note(ctx context.Context, text string) {
 	deadline, _ := ctx.Deadline()
-	f.sent = append(f.sent, sentStatement{text, time.Until(deadline)})
+	f.sent = append(f.sent, sentStatement{text, deadline})
 }
 
 func (f *fakePgx) ExecContext(ctx context.Context, text string, _ []driver.NamedValue) (driver.Result, error) {
