@@ -35,8 +35,8 @@ func New(name string, open Open, log *slog.Logger) *Engine {
 // Subscriber implements that method of [transport.Transport].
 func (e *Engine) Subscriber(cfg transport.SubscriberConfig) (transport.Subscriber, error) {
 	member, err := e.subscribers.New(cfg, func(ctx context.Context, sub *core.Subscription) (core.Source, error) {
-		s, err := e.open(ctx, &Subscription{Topic: sub.Topic(), Group: sub.Group(), Concurrency: sub.Workers(), core: sub})
-		return source{s}, err
+		sub.AbandonSlowLeave()
+		return e.open(ctx, &Subscription{Topic: sub.Topic(), Group: sub.Group(), Concurrency: sub.Workers(), core: sub})
 	})
 	if err != nil {
 		return nil, err

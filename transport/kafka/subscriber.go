@@ -85,9 +85,6 @@ func (s *source) Next(ctx context.Context) (delivery.Claim, error) {
 	return claim{taken}, nil
 }
 
-// Release does nothing, because records that were fetched but not handled are not committed.
-func (s *source) Release() {}
-
 // Flush commits the finished records. After the deadline of the drain it uses half of the remaining
 // time, so that the member can still leave its group.
 func (s *source) Flush(ctx context.Context) error {
@@ -103,7 +100,11 @@ func (s *source) Flush(ctx context.Context) error {
 
 // Leave ends the subscription. After the last one of a topic, the member stops consuming the topic;
 // after the last topic, it leaves the group.
-func (s *source) Leave(ctx context.Context) { s.member.leave(ctx, s.stream, s.sub) }
+func (s *source) Leave() {
+	ctx, cancel := s.sub.Leaving()
+	defer cancel()
+	s.member.leave(ctx, s.stream, s.sub)
+}
 
 // Crash stops the whole member like a killed process.
 func (s *source) Crash() { s.member.crash() }
@@ -134,11 +135,10 @@ func (c claim) Begin() bool {
 	return false
 }
 
-func (c claim) Ack() delivery.Claim {
+func (c claim) Ack() {
 	c.Item.assigned.finish(c.Item.Record)
 	c.Done()
 	c.Item.assigned.left()
-	return nil
 }
 
 func (c claim) Nack(delay time.Duration) {

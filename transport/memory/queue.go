@@ -41,9 +41,8 @@ type claim interface {
 // each ack and nack at once.
 type source struct{}
 
-func (source) Release()                    {}
 func (source) Flush(context.Context) error { return nil }
-func (source) Leave(context.Context)       {}
+func (source) Leave()                      {}
 func (source) Crash()                      {}
 
 // direct is the default queue. Members take messages directly from the group's lanes, and leases of
@@ -72,7 +71,9 @@ func (q *direct) add(ctx context.Context, s *stored) error {
 	return c.added(q.lanes.Add(ctx, s.key, entry{stored: s, queue: q, cohort: c}))
 }
 
-func (q *direct) open(sub *delivery.Subscription) delivery.Source { return yieldOnStandby(sub, q) }
+func (q *direct) open(sub *delivery.Subscription) delivery.Source {
+	return yieldOnStandby(sub, q, func() {})
+}
 
 func (q *direct) held() int      { return q.lanes.Len() }
 func (q *direct) close()         { q.lanes.Close() }
@@ -102,12 +103,11 @@ func (c directClaim) Message(d *transport.Delivery) *message.Message {
 
 func (c directClaim) Begin() bool { return true }
 
-func (c directClaim) Ack() delivery.Claim {
+func (c directClaim) Ack() {
 	if c.Done() {
 		c.Item.cohort.remove()
 	}
 	c.Item.settle.groupDone()
-	return nil
 }
 
 func (c directClaim) Nack(delay time.Duration) { c.Retry(delay) }

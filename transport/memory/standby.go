@@ -11,21 +11,24 @@ import (
 // yielding is the source of a queue without partitions. It takes no messages while its process is on standby.
 type yielding struct {
 	delivery.Source
+	release func()                          // gives back the messages that no worker has taken
 	standby atomic.Pointer[context.Context] // of the latest standby
 }
 
-func yieldOnStandby(sub *delivery.Subscription, from delivery.Source) delivery.Source {
-	y := &yielding{Source: from}
+func yieldOnStandby(sub *delivery.Subscription, from delivery.Source, release func()) delivery.Source {
+	y := &yielding{Source: from, release: release}
+	sub.OnStop(release)
 	sub.OnStandby(func(ctx context.Context) {
 		y.standby.Store(&ctx)
-		sub.ReturnWaiting(ctx, from.Release)
+		sub.ReturnWaiting(ctx, release)
 	})
 	return y
 }
 
 func (y *yielding) Next(ctx context.Context) (delivery.Claim, error) {
 	for {
-		if standby := y.standby.Load(); standby != nil {
+		if standby := y.standby.Load(); standby != nil && (*standby).Err() == nil {
+			y.release()         // an ack may have made the next message of its key wait
 			<-(*standby).Done() // it also ends with ctx
 		}
 		c, err := y.Source.Next(ctx)

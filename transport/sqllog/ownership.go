@@ -203,7 +203,7 @@ func (c claim) left() {
 	}
 }
 
-func (c claim) Ack() delivery.Claim {
+func (c claim) Ack() {
 	o := c.Item.of
 	if !o.gone.Load() {
 		o.mark.Done(c.Item.position)
@@ -215,7 +215,6 @@ func (c claim) Ack() delivery.Claim {
 	}
 	c.left()
 	c.Done()
-	return nil
 }
 
 func (c claim) Nack(delay time.Duration) {

@@ -77,6 +77,7 @@ func newSource(ctx context.Context, t *Transport, q *queue, sub *delivery.Subscr
 	s.deletes, s.visibility = newBatcher(s.deleting()), newBatcher(s.changing())
 	s.taking, s.stopTaking = context.WithCancel(context.Background())
 	s.polls, s.cutPolls = context.WithCancel(context.WithoutCancel(ctx))
+	sub.OnStop(s.release)
 	for range t.cfg.Receivers {
 		s.running.Go(s.receive)
 	}
@@ -84,7 +85,7 @@ func newSource(ctx context.Context, t *Transport, q *queue, sub *delivery.Subscr
 	return s
 }
 
-// Next waits for a group whose first message is not in flight. It ends when Release is called,
+// Next waits for a group whose first message is not in flight. It ends when release is called,
 // after its context has ended.
 func (s *source) Next(context.Context) (delivery.Claim, error) {
 	s.mu.Lock()
@@ -104,10 +105,10 @@ func (s *source) Next(context.Context) (delivery.Claim, error) {
 	return nil, transport.ErrClosed
 }
 
-// Release returns the messages that no worker has. A running receive call continues until its
+// release returns the messages that no worker has. A running receive call continues until its
 // answer arrives, and those messages are returned too. If the call were cancelled, the broker might
 // already have selected messages for it, and these would stay hidden for a lease.
-func (s *source) Release() {
+func (s *source) release() {
 	s.mu.Lock()
 	first := s.taking.Err() == nil
 	if first {
@@ -189,7 +190,9 @@ func (s *source) settle(ctx context.Context) {
 }
 
 // Leave stops everything that newSource has started.
-func (s *source) Leave(ctx context.Context) {
+func (s *source) Leave() {
+	ctx, cancel := s.sub.Leaving()
+	defer cancel()
 	s.settle(ctx)
 	s.mu.Lock()
 	unsettled := len(s.held)

@@ -71,7 +71,7 @@
 
 - promise: A standard AMQP URL selects RabbitMQ.
   file: config/internal/file/transport.go
-  old: 'if slices.Contains(schemesOf(s), scheme) {'
+  old: 'if slices.Contains(broker.SettingsOf(s).URLSchemes(), scheme) {'
   new: 'if s.Scheme() == scheme {'
   package: transport/rabbitmq
   test: TestStandardURLIsRead

@@ -16,7 +16,7 @@
 
 - promise: A deadline on a busy topic allows for a count that is 15 seconds old.
   file: saga/internal/backlog/progress.go
-  old: 'now.Add(-r.broker(t).Capabilities().LagDelay)'
+  old: 'now.Add(-r.brokerOf(t).Capabilities().LagDelay)'
   new: 'now'
   package: saga/internal/backlog
   test: TestDeadlineAllowsForACountThatIs15SecondsOld
@@ -30,8 +30,8 @@
 
 - promise: A deadline waits for an old count for no more than its 15 seconds.
   file: saga/internal/backlog/broker.go
-  old: 'delay := broker.Capabilities().LagDelay'
-  new: 'delay := broker.Capabilities().LagDelay + time.Second'
+  old: 'delay := from.Capabilities().LagDelay'
+  new: 'delay := from.Capabilities().LagDelay + time.Second'
   package: saga/internal/backlog
   test: TestDeadlineAllowsForACountThatIs15SecondsOld
 

@@ -15,6 +15,7 @@ import (
 	"github.com/ThreeDotsLabs/watermill/message"
 
 	"github.com/seambus/seambus/internal/crash"
+	"github.com/seambus/seambus/internal/db/failover"
 	"github.com/seambus/seambus/internal/testkit/await"
 	"github.com/seambus/seambus/transport"
 	"github.com/seambus/seambus/transport/internal/delivery"
@@ -35,7 +36,7 @@ func (b *broker) tellf(format string, args ...any) {
 	b.told = append(b.told, fmt.Sprintf(format, args...))
 }
 
-// want compares the calls since the last want. It does not include Release.
+// want compares the calls since the last want.
 func (b *broker) want(t *testing.T, want ...string) {
 	t.Helper()
 	synctest.Wait()
@@ -61,15 +62,13 @@ func (b *broker) Next(ctx context.Context) (delivery.Claim, error) {
 	}
 }
 
-func (b *broker) Release() {}
-
 func (b *broker) Flush(context.Context) error {
 	b.tellf("flush")
 	return b.flushErr
 }
 
 // Leave takes a second, like a real broker.
-func (b *broker) Leave(context.Context) {
+func (b *broker) Leave() {
 	await.Work(time.Second)
 	b.tellf("leave")
 }
@@ -80,8 +79,7 @@ func (b *broker) Crash() { b.tellf("crash") }
 type claim struct {
 	broker *broker
 	id     string
-	lost   bool   // whether the lease is lost before the message is delivered
-	next   *claim // the message that the worker gets after the ack
+	lost   bool // whether the lease is lost before the message is delivered
 }
 
 func (c *claim) Message(d *transport.Delivery) *message.Message {
@@ -91,13 +89,7 @@ func (c *claim) Message(d *transport.Delivery) *message.Message {
 
 func (c *claim) Begin() bool { return !c.lost }
 
-func (c *claim) Ack() delivery.Claim {
-	c.broker.tellf("ack %s", c.id)
-	if c.next == nil {
-		return nil
-	}
-	return c.next
-}
+func (c *claim) Ack() { c.broker.tellf("ack %s", c.id) }
 
 func (c *claim) Nack(delay time.Duration) { c.broker.tellf("nack %s %s", c.id, delay) }
 func (c *claim) Return(cause error)       { c.broker.tellf("return %s: %v", c.id, cause) }
@@ -221,12 +213,19 @@ func TestOnlyAsManyMessagesAreInFlightAsThereAreWorkers(t *testing.T) {
 	})
 }
 
-func TestAckMayReturnTheNextMessageOfTheWorker(t *testing.T) {
+var fence = new(failover.Fence)
+
+func (*claim) Fence() *failover.Fence { return fence }
+
+// Without it, a handler could commit an event although a failover has lost the effect of an earlier one.
+func TestAMessageHasTheFenceOfItsClaim(t *testing.T) {
 	run(t, func(t *testing.T, s *stand) {
-		s.messages <- &claim{broker: s.broker, id: "a1", next: &claim{broker: s.broker, id: "a2"}}
-		s.receive(t, "a1").Ack()
-		s.receive(t, "a2").Ack()
-		s.want(t, "ack a1", "ack a2")
+		s.send("a")
+		msg := s.receive(t, "a")
+		if got := msg.Context().Value(failover.Delivered); got != fence {
+			t.Errorf("the fence is %v", got)
+		}
+		msg.Ack()
 	})
 }
 

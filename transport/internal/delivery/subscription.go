@@ -26,7 +26,9 @@ type Subscription struct {
 	out        chan *message.Message
 	values     context.Context // Subscribe's context without its cancellation
 	hook       crash.HookFunc
+	onStop     func()
 	onSlowStop func() // may be nil
+	abandons   bool   // see AbandonSlowLeave
 	options    subscribing.Options
 	onStandby  func(context.Context) // may be nil
 
@@ -46,13 +48,27 @@ type Subscription struct {
 func newSubscription(ctx context.Context, s *Subscriber, topic string) *Subscription {
 	n := s.cfg.Concurrency
 	sub := &Subscription{
-		subscriber: s, topic: topic, out: make(chan *message.Message), hook: crash.Hook(ctx), options: subscribing.From(ctx),
+		subscriber: s, topic: topic, out: make(chan *message.Message), hook: crash.Hook(ctx), options: subscribing.From(ctx), onStop: func() {},
 		values: context.WithoutCancel(ctx), workers: make([]worker, n), stopped: make(chan struct{}), ended: make(chan struct{}),
 	}
 	sub.account = cmp.Or(sub.options.Budget, s.among.budget).Open(topic, s.cfg.Group, n)
 	sub.taking, sub.stopTaking = context.WithCancelCause(sub.values)
 	return sub
 }
+
+// OnStop sets a function that gives back the messages that were fetched, and that no worker has taken. It is
+// called when the subscription stops taking messages, and again by each worker that ends. Call OnStop in [Open].
+func (sub *Subscription) OnStop(release func()) { sub.onStop = release }
+
+// Leaving returns the context for [Source.Leave], which must return when it ends. That is stopping.Grace after
+// the deadline of a drain. Without a drain it does not end.
+func (sub *Subscription) Leaving() (context.Context, context.CancelFunc) {
+	return sub.deadline.Context()
+}
+
+// AbandonSlowLeave is for a source that does not use [Subscription.Leaving]. The subscription then ends at
+// that time, although Leave may still run. Call it in [Open].
+func (sub *Subscription) AbandonSlowLeave() { sub.abandons = true }
 
 // Receives reports whether the subscription still takes messages.
 func (sub *Subscription) Receives() bool { return sub.taking.Err() == nil }
@@ -144,7 +160,7 @@ func (sub *Subscription) addWorker() {
 func (sub *Subscription) stop() {
 	sub.Reached(crash.Stopping)
 	sub.stopTaking(transport.ErrShutdown)
-	sub.source.Release()
+	sub.onStop()
 }
 
 // drain waits for the workers. It interrupts them when ctx ends.
@@ -184,12 +200,24 @@ func (sub *Subscription) end() {
 	sub.stop()
 	sub.interrupt(transport.ErrShutdown)
 	<-sub.stopped
-	ctx, cancel := sub.deadline.Context()
-	defer cancel()
-	sub.source.Leave(ctx)
+	sub.leave()
 	sub.account.Close(sub.Workers())
 	close(sub.out)
 	close(sub.ended)
+}
+
+func (sub *Subscription) leave() {
+	if !sub.abandons {
+		sub.source.Leave()
+		return
+	}
+	ctx, cancel := sub.Leaving()
+	defer cancel()
+	go func() {
+		defer cancel()
+		sub.source.Leave()
+	}()
+	<-ctx.Done()
 }
 
 // interrupt interrupts all messages in flight. It returns how many were not acked or nacked.

@@ -1,0 +1,48 @@
+- promise: During a change of broker, one that cannot show its events does not count as empty.
+  file: internal/broker/abilities.go
+  old: 'return fmt.Errorf("the topic is changing its broker, and %s does not show which events wait: %w", one.Capabilities().Name, errors.ErrUnsupported)'
+  new: 'continue'
+  package: internal/broker
+  test: TestABrokerOfAChangeThatCannotBeAskedDoesNotCountAsEmpty
+
+- promise: A handler's context has the fence of its claim.
+  file: transport/internal/delivery/worker.go
+  old: 'return c.Fence()'
+  new: '_ = c'
+  package: transport/internal/delivery
+  test: TestAMessageHasTheFenceOfItsClaim
+
+- promise: A relay follows the stored plans also after the keys transports and topics are gone.
+  file: config/open.go
+  old: 'outbox.New(db, s.routes, opts...)'
+  new: 'outbox.New(db, s.transport, opts...)'
+  package: cmd/cli
+  test: TestRunbookForASkippedStep
+
+- promise: Records without a key keep the order of a single partition.
+  file: transport/kafka/assignment.go
+  old: 'a.info.partitions == 1 &&'
+  new: 'false &&'
+  package: transport/kafka
+  test: TestRecordsWithoutAKeyKeepTheOrderOfOnePartition
+
+- promise: A version in a body is not compared with those of other aggregates.
+  file: event/reading.go
+  old: ' || env.PartitionKey != "" && env.PartitionKey != key'
+  new: ''
+  package: bus
+  test: TestTheVersionInABodyGuardsItsOwnKeyOnly
+
+- promise: The global propagator sends no baggage without the key.
+  file: internal/observe/tracing/tracing.go
+  old: 'ctx = withBaggageOf(ctx, baggage.Baggage{})'
+  new: '_ = ctx'
+  package: internal/observe/tracing
+  test: TestGlobalPropagatorPassesSpansButNoBaggageOn
+
+- promise: A request to Kafka follows max_message_bytes.
+  file: transport/kafka/producer.go
+  old: 'max(t.cfg.MaxMessageBytes, defaultMaxMessageBytes)'
+  new: 'max(t.cfg.MaxMessageBytes, 100<<20)'
+  package: transport/kafka
+  test: TestRequestsStayBelowTheLimitOfEventHubs
