@@ -157,7 +157,7 @@ func (p *planned) print(out io.Writer) {
 	}
 	sayf(out, "would %s %s %s on %s, for %s\n", verb, p.Kind, printable(p.Name), p.Transport, p.Config)
 	for _, name := range slices.Sorted(maps.Keys(p.Settings)) {
-		value, _ := json.Marshal(p.Settings[name]) // transport.Resource requires values that can be encoded
+		value, _ := json.Marshal(p.Settings[name]) //nolint:errchkjson // transport.Resource requires values that can be encoded
 		sayf(out, "    %s: %s\n", name, value)
 	}
 }
