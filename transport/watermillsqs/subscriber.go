@@ -117,23 +117,28 @@ func (s *subscriber) Unmarshal(m *types.Message) (*message.Message, error) {
 	if own := s.queues.settings.Marshaler; own != nil && err == nil {
 		raw := msg
 		if msg, err = wmdriver.Unmarshal(m, own.Unmarshal, standard.Unmarshal); err == nil {
-			if msg.UUID == "" || msg.UUID == aws.ToString(m.MessageId) { // Watermill's marshaler falls back on that id
-				msg.UUID = raw.UUID
-			}
-			if msg.UUID == "" { // its dead letter needs both ids
-				for _, name := range []string{sqs.MetaDedupID, header.SQSMessageID} {
-					msg.Metadata[name] = raw.Metadata[name]
-				}
-			}
-			if key := transport.Key(raw); transport.Key(msg) == "" && key != "" && key != msg.UUID {
-				msg.Metadata[event.MetaPartitionKey] = key
-			}
+			complete(msg, raw, aws.ToString(m.MessageId))
 		}
 	}
 	if err == nil {
 		s.receipts.Store(msg, m.ReceiptHandle)
 	}
 	return msg, err
+}
+
+// complete gives the result of the program's marshaler the id and the key of raw, if it has none.
+func complete(msg, raw *message.Message, messageID string) {
+	if msg.UUID == "" || msg.UUID == messageID { // Watermill's marshaler falls back on the message id
+		msg.UUID = raw.UUID
+	}
+	if msg.UUID == "" { // its dead letter needs both ids
+		for _, name := range []string{sqs.MetaDedupID, header.SQSMessageID} {
+			msg.Metadata[name] = raw.Metadata[name]
+		}
+	}
+	if key := transport.Key(raw); transport.Key(msg) == "" && key != "" && key != msg.UUID {
+		msg.Metadata[event.MetaPartitionKey] = key
+	}
 }
 
 // hold passes a message on, and keeps it invisible until Watermill is done with it. If the lease

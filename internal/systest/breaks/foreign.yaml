@@ -143,7 +143,7 @@
 - promise: A bridge loses no message whose deduplication id is reused.
   file: transport/sqs/bridge.go
   old: 'if ids != sqsapi.UniqueIDs {'
-  new: 'if ids == "" {'
+  new: 'if ids != sqsapi.UniqueIDs && ids == "" {'
   package: transport/sqs
   test: TestBridgePassesItsChoiceOfIDsOn
 
