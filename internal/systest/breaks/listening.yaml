@@ -67,7 +67,7 @@
 - promise: A hint wakes only the relay that has its ranges.
   file: outbox/internal/relay/poll.go
   old: 'case p.mayOwn(store.Mask(h.Parts)):'
-  new: 'default:'
+  new: 'case p.mayOwn(store.Mask(h.Parts)) || true:'
   package: outbox/internal/relay
   test: TestHintWakesOnlyTheOwnerOfItsRanges
 
