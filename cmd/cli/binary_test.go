@@ -49,7 +49,13 @@ var everyTransport = map[string]struct{ server, url, planned string }{
 // builtCommand runs the built command with the file of one service.
 type builtCommand struct {
 	testing.TB
-	path, file string
+	path, file        string
+	transport, prefix string // the prefix of its names on the broker
+}
+
+// tailsBroker reports whether tail reads the broker, and not the outbox.
+func (b builtCommand) tailsBroker() bool {
+	return slices.Contains([]string{"sql", "kafka", "nats"}, b.transport)
 }
 
 func buildBinary(tb testing.TB) string {
@@ -79,8 +85,9 @@ func onTransport(tb testing.TB, path, name string) builtCommand {
 		tb.Setenv("SHOP_URL", dialecttest.Postgres(tb).DSN)
 		database = "${env:SHOP_URL}"
 	}
-	url := strings.NewReplacer("PREFIX", fmt.Sprintf("h%x-", rand.Uint64()), "RABBIT", rabbitURL(tb)).Replace(c.url)
-	return builtCommand{tb, path, billingFile(tb, fmt.Sprintf("service: shop\ntransport: %q\noutboxes: {default: {}}\ndatabases: {main: {url: %q}}", url, database))}
+	prefix := fmt.Sprintf("h%x-", rand.Uint64())
+	url := strings.NewReplacer("PREFIX", prefix, "RABBIT", rabbitURL(tb)).Replace(c.url)
+	return builtCommand{tb, path, billingFile(tb, fmt.Sprintf("service: shop\ntransport: %q\noutboxes: {default: {}}\ndatabases: {main: {url: %q}}", url, database)), name, prefix}
 }
 
 func (b builtCommand) command(line string) *exec.Cmd {
@@ -105,20 +112,29 @@ func (b builtCommand) run(wantCode int, line, in string) string {
 // tail returns when the command follows the topic. The function waits for its end, and returns its output.
 func (b builtCommand) tail(flags string) func() string {
 	b.Helper()
-	var out bytes.Buffer
 	cmd := b.command("tail --topic orders " + flags)
-	cmd.Stdout = &out
+	stdout, err := cmd.StdoutPipe()
+	succeeds(b, err)
 	pipe, err := cmd.StderrPipe()
 	succeeds(b, err)
 	succeeds(b, cmd.Start())
 	errOut := bufio.NewReader(pipe)
-	if line, _ := errOut.ReadString('\n'); !strings.Contains(line, "so tail follows the outbox") {
-		b.Fatalf("tail says %q", line)
+	want := "without a group, so tail follows the outbox"
+	if b.tailsBroker() {
+		want = "tail follows topic orders on the transport " + b.transport
+	}
+	if line, _ := errOut.ReadString('\n'); !strings.Contains(line, want) {
+		b.Fatalf("tail says %q, want %q", line, want)
 	}
 	return func() string {
 		b.Helper()
+		var out bytes.Buffer
 		ended := make(chan string, 1)
-		go func() { rest, _ := io.ReadAll(errOut); ended <- string(rest) }()
+		go func() {
+			_, _ = out.ReadFrom(stdout) // Wait reports a failure
+			rest, _ := io.ReadAll(errOut)
+			ended <- string(rest)
+		}()
 		if rest := await.Receive(b, "the end of tail", ended); cmd.Wait() != nil || rest != "" {
 			b.Fatalf("tail: %v: %s", cmd.ProcessState, rest)
 		}
@@ -136,7 +152,7 @@ func TestBuiltCommandCreatesPublishesAndTailsOnEachTransport(t *testing.T) {
 			b := onTransport(t, path, name)
 			createsWhatItPlans(t, b, c.planned)
 			if name == "sqs" { // without SNS, create refuses the second group of a topic
-				second := builtCommand{t, path, filepath.Join(t.TempDir(), "mail.yaml")}
+				second := builtCommand{TB: t, path: path, file: filepath.Join(t.TempDir(), "mail.yaml")}
 				text, err := os.ReadFile(b.file)
 				succeeds(t, err)
 				succeeds(t, os.WriteFile(second.file, bytes.ReplaceAll(text, []byte("orders/billing"), []byte("orders/mail")), 0o600))
@@ -144,26 +160,41 @@ func TestBuiltCommandCreatesPublishesAndTailsOnEachTransport(t *testing.T) {
 			}
 			b.run(exitOK, "migrate up", "")
 
+			stack := openStack(t, b.file)
+			before := b.readers(stack)
+			b.run(exitOK, publishShipped, `{"order": "a", "n": 1}`) // is not new
+
 			tailed := b.tail("--json --payload --key a --limit 2")
 			if out := b.run(exitUsage, publishShipped, `{"order":"a","n":9}`+"\n{\"order\":\"a\"}"); !strings.Contains(out, "line 2") {
 				t.Errorf("a bad line: %s", out)
 			}
-			b.run(exitOK, publishShipped, `{"order": "a", "n": 1}`)
-			b.run(exitOK, publishShipped+" --record", `{"order": "a", "n": 2}`)
-			stack := openStack(t, b.file)
-			record(t.Context(), t, stack, shipped{Order: "a", N: 3})
-			var ids []string
-			for line := range strings.Lines(tailed()) {
-				var e struct{ ID string }
-				succeeds(t, json.Unmarshal([]byte(line), &e))
-				ids = append(ids, e.ID)
+			b.run(exitOK, publishShipped, `{"order": "a", "n": 2}`)
+			bare := message.NewMessage("bare", []byte("no envelope"))
+			bare.Metadata.Set(event.MetaPartitionKey, "a")
+			succeeds(t, stack.Transport().Publisher().Publish("orders", bare))
+			b.run(exitOK, publishShipped+" --record", `{"order": "a", "n": 3}`)
+			record(t.Context(), t, stack, shipped{Order: "a", N: 4})
+			want := []string{`a-3 {"order":"a","n":3}`, `a-4 {"order":"a","n":4}`}
+			if b.tailsBroker() {
+				want = []string{`a-2 {"order":"a","n":2}`, "bare no envelope"}
 			}
-			if !slices.Equal(ids, []string{"a-2", "a-3"}) {
-				t.Errorf("tail has printed %v, want a-2 and a-3", ids)
+			if got := idsAndPayloads(t, tailed()); !slices.Equal(got, want) {
+				t.Errorf("tail has printed %q, want %q", got, want)
 			}
-			sameForm(t, relayed(t, stack, 3), nil)
+			await.That(t, "tail has left no group, consumer or queue", func() bool { return slices.Equal(b.readers(stack), before) })
+			sameForm(t, slices.Delete(relayed(t, stack, 5), 2, 3), nil) // the group still gets all
 		})
 	}
+}
+
+func idsAndPayloads(t *testing.T, lines string) (all []string) {
+	t.Helper()
+	for line := range strings.Lines(lines) {
+		var e tailed
+		succeeds(t, json.Unmarshal([]byte(line), &e))
+		all = append(all, e.ID+" "+string(*e.Payload))
+	}
+	return all
 }
 
 // createsWhatItPlans compares a dry run with the real one.
@@ -252,7 +283,8 @@ func sameForm(t *testing.T, all []*message.Message, keys event.Keys) {
 	}
 }
 
-// The times include the start of the process. That of tail begins when the events are committed.
+// The times include the start of the process. That of tail begins when all events are published or
+// recorded, and tail may print no more than fits into a pipe before that.
 func BenchmarkBuiltCommand(b *testing.B) {
 	path := buildBinary(b)
 	for _, name := range slices.Sorted(maps.Keys(everyTransport)) {
@@ -288,7 +320,11 @@ func timeCommand(b *testing.B, cmd builtCommand, what string, n int, in string) 
 		default:
 			b.StopTimer()
 			ended := cmd.tail(fmt.Sprint("--payload --limit ", n))
-			cmd.run(exitOK, publish+" --record", in)
+			if cmd.tailsBroker() {
+				cmd.run(exitOK, publish, in)
+			} else {
+				cmd.run(exitOK, publish+" --record", in)
+			}
 			b.StartTimer()
 			ended()
 		}

@@ -150,7 +150,7 @@ func newRoot(own ...transport.Driver) *cobra.Command {
 	})
 	root.AddCommand(statusCommand(own), migrateCommand(), backfillCommand(), deadLetterCommand(), waitingCommand(), inboxCommand(own), logCommand(), outboxCommand(), scheduleCommand(), drillCommand(own), metricsCommand(own), relayCommand(own),
 		bridgeCommand(), checkCommand(own), createCommand(own), describeCommand(own), traceCommand(), consoleCommand(own), contractCommand(), verifyCommand(own), swapCommand(own), eraseCommand(own),
-		publishCommand(own), tailCommand(), versionCommand(), completionCommand())
+		publishCommand(own), tailCommand(own), versionCommand(), completionCommand())
 	for _, group := range root.Commands() {
 		if group.HasSubCommands() {
 			group.Example = examplesOf(group)

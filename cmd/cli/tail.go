@@ -4,17 +4,18 @@ import (
 	"bufio"
 	"bytes"
 	"cmp"
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
-	"slices"
 	"time"
 
 	"github.com/ThreeDotsLabs/watermill/message"
 	"github.com/spf13/cobra"
 
 	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/internal/broker"
 	"github.com/seambus/seambus/internal/db/dialect"
 	"github.com/seambus/seambus/internal/events/metadata"
 	"github.com/seambus/seambus/internal/ops/tail"
@@ -22,6 +23,7 @@ import (
 )
 
 type tailFlags struct {
+	own              ownDrivers
 	file             string
 	topic, kind, key string
 	payload, asJSON  bool
@@ -30,17 +32,17 @@ type tailFlags struct {
 	printed int
 }
 
-func tailCommand() *cobra.Command {
-	f := new(tailFlags)
+func tailCommand(own ownDrivers) *cobra.Command {
+	f := &tailFlags{own: own}
 	c := &cobra.Command{
 		Use: "tail", Short: "Print the new events of a topic until interrupted", Args: usage(cobra.NoArgs),
-		Long: `Prints a line for each new event: its time, type, key and id. The command takes nothing from a group and leaves nothing behind, because
-it only reads the service's database. Its first line on standard error says what it follows:
+		Long: `Prints a line for each new event: its time, type, key and id. The command takes nothing from a group and leaves nothing behind.
+Its first line on standard error says what it follows. Events that come after this line are shown.
 
-- If the file lists the topic under watch, it follows the copies that the running service makes for its watchers. These are the events
-  of all producers.
-- Otherwise it follows the file's outboxes, so name the producer's file. These are the events that the service records, also before a
-  relay has published them.
+- On kafka, nats and sql it reads the broker, so it shows the messages of all producers. If the topic is changing its broker, it reads
+  the new one.
+- Other transports deliver only to groups. The command then follows the file's outboxes, so name the producer's file. It shows the
+  events that the service records, also before a relay has published them.
 
 An encrypted payload is not decrypted.`,
 		Example: "  seambus tail --config shop.yaml --topic orders\n  seambus tail --config shop.yaml --topic orders --key 41 --payload --json",
@@ -65,7 +67,7 @@ func (f *tailFlags) run(c *cobra.Command) (err error) {
 	if f.limit < 0 {
 		return fmt.Errorf("%w: --limit is %d, want zero or more", errUsage, f.limit)
 	}
-	all := services{inspects: true}
+	all := services{own: f.own, inspects: true}
 	defer func() { err = errors.Join(err, all.close()) }()
 	s, err := all.load(c, f.file)
 	if err != nil {
@@ -91,30 +93,51 @@ func (f *tailFlags) run(c *cobra.Command) (err error) {
 
 // sources opens what the command follows. It names that only afterwards, so a script can wait for the line.
 func (f *tailFlags) sources(c *cobra.Command, all *services, s *loadedService) (sources []tail.Source, _ error) {
-	set, what := dialect.SetOutbox, "the outbox: events of other services, and those that are published directly, are not shown"
-	if slices.Contains(s.config.Watch, f.topic) {
-		set, what = dialect.SetInbox, "the copies for the service's watchers: events are shown only while the service runs"
+	name := transportsOf(s.config)[s.config.Route(f.topic).Transport].Name
+	switch source, err := f.openBroker(c.Context(), all); {
+	case err == nil:
+		c.PrintErrf("tail follows topic %s on the transport %s\n", printable(f.topic), name)
+		return []tail.Source{source}, nil
+	case !errors.Is(err, errors.ErrUnsupported):
+		return nil, err
 	}
 	for _, at := range s.stores {
-		if at.set != set {
+		if at.set != dialect.SetOutbox {
 			continue
 		}
-		source, err := f.open(c, all, s, &at)
+		source, err := f.openOutbox(c, all, &at)
 		if err != nil {
 			return nil, err
 		}
 		sources = append(sources, source)
 	}
-	why := "the transport " + transportsOf(s.config)[s.config.Route(f.topic).Transport].Name + " delivers events only to groups"
+	why := "it is impossible to read the transport " + name + " without a group"
 	if sources == nil {
-		return nil, fmt.Errorf("%w: %s, and %s has no outbox: name the file of the topic's producer, or of a service that watches it", errUsage, why, f.file)
+		return nil, fmt.Errorf("%w: %s, and %s has no outbox: name the file of the topic's producer", errUsage, why, f.file)
 	}
-	c.PrintErrf("%s, so tail follows %s\n", why, what)
+	c.PrintErrf("%s, so tail follows the outbox: events of other services, and those that are published directly, are not shown\n", why)
 	return sources, nil
 }
 
-func (f *tailFlags) open(c *cobra.Command, all *services, s *loadedService, at *store) (tail.Source, error) {
-	if at.set == dialect.SetOutbox && at.retention == 0 {
+// openBroker returns [errors.ErrUnsupported] if the topic's broker delivers only to groups.
+func (f *tailFlags) openBroker(ctx context.Context, all *services) (tail.Source, error) {
+	t, closeIt, err := orInService(openToRead(ctx, f.file, f.own))
+	if err != nil {
+		return nil, err
+	}
+	source, stop, err := tail.Broker(ctx, broker.Of(t), f.topic)
+	if err != nil {
+		return nil, errors.Join(err, closeIt())
+	}
+	all.closeLater(func() error {
+		stop()
+		return closeIt()
+	})
+	return source, nil
+}
+
+func (f *tailFlags) openOutbox(c *cobra.Command, all *services, at *store) (tail.Source, error) {
+	if at.retention == 0 {
 		return nil, fmt.Errorf("%w: outboxes.%s.retention is 0, so a relay deletes events before tail sees them: give the service a retention, such as 1h", errUsage, at.name)
 	}
 	db, err := all.pool(at.place)
@@ -123,9 +146,6 @@ func (f *tailFlags) open(c *cobra.Command, all *services, s *loadedService, at *
 	}
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", at.where, err)
-	}
-	if at.set == dialect.SetInbox {
-		return tail.Watched(c.Context(), db, s.config.Service, f.topic)
 	}
 	op, err := outbox.NewOperator(db, outbox.WithTablePrefix(at.prefix))
 	if err != nil {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/ThreeDotsLabs/watermill/message"
 
+	"github.com/seambus/seambus/internal/flow/follow"
 	"github.com/seambus/seambus/internal/flow/roster"
 	"github.com/seambus/seambus/transport"
 )
@@ -139,6 +140,19 @@ func (t Transport) Peek(ctx context.Context, topic, group string, see func(*mess
 		}
 	}
 	return nil
+}
+
+// Follow implements [follow.Follower]. During a change it follows the new broker.
+func (t Transport) Follow(ctx context.Context, topic string) (next follow.Next, stop func(), _ error) {
+	t = t.For(topic)
+	f, err := as[follow.Follower](t)
+	if h, hiddenErr := as[follow.Hider](t); hiddenErr == nil {
+		f, err = follow.Of(h), nil
+	}
+	if err != nil {
+		return nil, nil, err
+	}
+	return f.Follow(ctx, topic)
 }
 
 // BeginWithNew implements [transport.Beginner]. Call it only for a group that has never read the topic: a

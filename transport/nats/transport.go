@@ -7,8 +7,8 @@
 // (member.go). A member that loses to others posts its change, and they write it (note.go,
 // turn.go). Members also notice a stream that has lost its end (rewind.go). The owner reads a partition
 // from its position (cursor.go, consumer.go) and tracks what is finished (lease.go, idle.go). Lag
-// and waiting messages are read without joining (inspect.go, scan.go). Requests are repeated while a
-// cluster lacks a node or a leader (ask.go).
+// and waiting messages are read without joining (inspect.go, scan.go), and so are new ones
+// (follow.go). Requests are repeated while a cluster lacks a node or a leader (ask.go).
 //
 // Keys go to the same partitions as on Kafka. Metadata travels in headers; what NATS would change
 // or obey is URL-encoded in the header Seambus-Escaped.
@@ -26,7 +26,7 @@
 //
 //   - max_consumers: each stream needs (2 × partitions × groups) + 1. The factor is 2 because the
 //     consumers of a killed process still count for a minute. `seambus status` and `seambus verify`
-//     need the additional one.
+//     need the additional one. Each running `seambus tail` needs one more.
 //   - max_streams: one for each topic, and one for each of the buckets seambus_groups and
 //     seambus_overflow.
 //   - Storage for all messages within the retention, and some memory for the bucket that is used

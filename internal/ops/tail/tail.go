@@ -1,17 +1,14 @@
-// Package tail reads the new events of a topic for `seambus tail`. It only reads tables that a service
-// fills anyway, so it takes nothing from a group and leaves nothing behind.
+// Package tail reads the new events of a topic for `seambus tail`. It reads the broker without a group,
+// or else an outbox. So it takes nothing from a group and leaves nothing behind.
 package tail
 
 import (
 	"context"
-	"database/sql"
-	"errors"
 	"time"
 
 	"github.com/ThreeDotsLabs/watermill/message"
 
-	"github.com/seambus/seambus/internal/db/dbschema"
-	"github.com/seambus/seambus/internal/store/watchstore"
+	"github.com/seambus/seambus/internal/broker"
 )
 
 // Page is what a [Source] has got since its last call.
@@ -52,27 +49,12 @@ func Follow(ctx context.Context, sources []Source, show func(Page) error) error 
 	}
 }
 
-// Watched reads the copies that bus.Watch makes in the inbox's database, like one more process of the service.
-func Watched(ctx context.Context, db *sql.DB, service, topic string) (Source, error) {
-	store, err := watchstore.Find(ctx, db)
-	if err != nil {
-		return nil, err
-	}
-	if store == nil {
-		return nil, errors.New("the tables for watchers are missing: run `" + dbschema.MigrateUp + "`")
-	}
-	name := watchstore.Topic{Group: watchstore.Group(service), Name: topic}
-	position, err := store.End(ctx, name)
+// Broker reads the messages that the topic's broker gets from now on. The caller calls stop after its last
+// use. The error is [errors.ErrUnsupported] if the broker delivers only to groups.
+func Broker(ctx context.Context, t broker.Transport, topic string) (_ Source, stop func(), _ error) {
+	next, stop, err := t.Follow(ctx, topic)
 	return func(ctx context.Context) (Page, error) {
-		read, err := store.Read(ctx, name, position)
-		if err != nil {
-			return Page{}, err
-		}
-		position = read.Next
-		page := Page{Missed: read.Missed, More: read.More}
-		for _, c := range read.Copies {
-			page.Messages = append(page.Messages, &message.Message{UUID: c.UUID, Metadata: c.Metadata, Payload: c.Payload})
-		}
-		return page, nil
-	}, err
+		messages, missed, err := next(ctx)
+		return Page{Messages: messages, Missed: missed, More: len(messages) > 0}, err
+	}, stop, err
 }

@@ -33,6 +33,27 @@
   package: internal/ops/tail
   test: TestOutboxShowsEachRowOnceAlsoIfItsCommitIsLate
 
+- promise: tail shows no record of an aborted transaction on Kafka.
+  file: transport/kafka/peek.go
+  old: kgo.ReadCommitted()
+  new: kgo.ReadUncommitted()
+  package: transport/kafka
+  test: TestFollowShowsNewCommittedRecordsOfAllPartitionsWithoutAGroup
+
+- promise: tail deletes its consumer on NATS.
+  file: transport/nats/follow.go
+  old: return f.read, f.cursor.close, nil
+  new: return f.read, func() {}, nil
+  package: transport/nats
+  test: TestFollowShowsNewMessagesReportsALossAndDeletesItsConsumer
+
+- promise: tail warns of messages that the log has deleted before they were read.
+  file: transport/sqllog/peek.go
+  old: missed = missed || int64(len(messages)) < page.to-page.from
+  new: _ = missed
+  package: transport/sqllog
+  test: TestFollowShowsNewMessagesInOrderAndReportsALoss/sqlite
+
 - promise: create --dry-run creates nothing.
   file: cmd/cli/create.go
   old: if f.dryRun {
