@@ -2,6 +2,7 @@ package bus_test
 
 import (
 	"context"
+	"database/sql"
 	"errors"
 	"fmt"
 	"slices"
@@ -9,6 +10,7 @@ import (
 	"sync"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"github.com/ThreeDotsLabs/watermill/message"
 
@@ -148,4 +150,24 @@ func TestTheVersionInABodyGuardsItsOwnKeyOnly(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestAScheduledEventGetsNoVersionFromItsBodyButAnInsertedOneDoes(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		k, topic := bustest.New(t), event.NewTopic("stock", stockLevel{})
+		bus.Handle(k.Bus(), topic, "shop", func(context.Context, stockLevel) error { return nil })
+		k.Start()
+		k.Record(topic, stockLevel{"a", 3})
+		k.Do(func(ctx context.Context) error {
+			return k.Outbox().InTx(ctx, func(tx *sql.Tx) error {
+				_, err := tx.Exec(`INSERT INTO seambus_outbox (event_id, source, topic, type, partition_key, payload)
+VALUES ('inserted', 'php', 'stock', 'stock.level', 'a', CAST('{"item":"a","version":2}' AS BLOB))`)
+				return errors.Join(err, k.Outbox().RecordAt(ctx, tx, topic, time.Now().Add(time.Hour), stockLevel{"a", 1}))
+			})
+		})
+		k.Advance(2 * time.Hour)
+		k.Skipped().WantIDs("inserted")
+		k.Handled().Want(2)
+	})
 }

@@ -5,6 +5,7 @@ import (
 
 	"github.com/ThreeDotsLabs/watermill/message"
 
+	"github.com/seambus/seambus/internal/events/header"
 	"github.com/seambus/seambus/internal/events/metadata"
 )
 
@@ -22,15 +23,15 @@ func (internals) Decoder(t *Topic, next Decoder) Decoder {
 		if err != nil || env == nil {
 			return env, err
 		}
-		return t.withVersion(t.cqrs.typed(env))
+		return t.withVersion(t.cqrs.typed(env), msg)
 	}
 }
 
 // withVersion returns env with the version in its body, if env has none and its type is [Versioned].
 // Versions are compared within a key. So an envelope without a key also gets that of the body, and one with
 // another key gets no version: several aggregates may share that key.
-func (t *Topic) withVersion(env *Envelope) (*Envelope, error) {
-	if env.HasVersion || !t.versioned[env.Type] || env.Encrypted() && t.keys == nil {
+func (t *Topic) withVersion(env *Envelope, msg *message.Message) (*Envelope, error) {
+	if env.HasVersion || !t.versioned[env.Type] || isRecorded(msg.Metadata) || isRecorded(env.Metadata) || env.Encrypted() {
 		return env, nil
 	}
 	e, err := t.Decode(env)
@@ -49,4 +50,11 @@ func (t *Topic) withVersion(env *Envelope) (*Envelope, error) {
 	own := *env // a decoder may share its envelope
 	own.Version, own.HasVersion, own.PartitionKey = v.AggregateVersion(), true, key
 	return &own, nil
+}
+
+// isRecorded reports whether a message has all attributes that Seambus gives to its own events. Such an event
+// has a version only in its header: a scheduled one has none on purpose, so that it is never stale.
+func isRecorded(md map[string]string) bool {
+	has := func(name string) bool { return md[name] != "" }
+	return has(header.Source) && has(header.Subject) && has(header.Time) && has(header.CorrelationID) && !has(header.Inserted)
 }

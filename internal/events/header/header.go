@@ -43,6 +43,9 @@ const (
 	// Schedule holds the name of the schedule that has recorded the event. The dead letter of such an
 	// event does not hold its key.
 	Schedule = "seambus_schedule"
+	// Inserted marks an event without a version that another program has inserted into the outbox. The relay
+	// gives it the attributes of a recorded event, but its body may have a version.
+	Inserted = "seambus_inserted"
 	// Generation distinguishes deliberate repetitions of an event: a replay sets its number,
 	// a redriven dead letter gets a value for its group and handler, and an event that a group handles
 	// again gets a new value. A transport that removes duplicates by id also compares this value, so

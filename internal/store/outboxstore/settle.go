@@ -65,12 +65,13 @@ func (s *Marks) change(ctx context.Context, token, server int64, text string, se
 }
 
 // Adopt fills in the columns that other programs leave empty: shard, source and, on SQLite, the
-// time.
+// time. It also stores the metadata, unless an erasure has replaced them meanwhile.
 func (s *Marks) Adopt(ctx context.Context, rows []*Row) error {
 	return s.tx(ctx, func(ctx context.Context, tx dialect.Querier) error {
 		for _, r := range rows {
-			_, err := s.Exec(ctx, tx, `UPDATE seambus_outbox SET shard = $1, source = $2{sqlite , created_at = min(coalesce(nullif(created_at, 0), $0), $0)}
-WHERE seq = $3 AND shard < 0 {all}`, r.Shard, r.Source, r.Seq)
+			_, err := s.Exec(ctx, tx, `UPDATE seambus_outbox SET shard = $1, source = $2, metadata = CASE WHEN state = 0 THEN $4 ELSE metadata END
+{sqlite , created_at = min(coalesce(nullif(created_at, 0), $0), $0)}
+WHERE seq = $3 AND shard < 0 {all}`, r.Shard, r.Source, r.Seq, r.Metadata)
 			if err != nil {
 				return err
 			}

@@ -46,3 +46,10 @@
   new: 'max(t.cfg.MaxMessageBytes, 100<<20)'
   package: transport/kafka
   test: TestRequestsStayBelowTheLimitOfEventHubs
+
+- promise: A scheduled event gets no version from its body.
+  file: event/reading.go
+  old: 'return has(header.Source) &&'
+  new: 'return false && has(header.Source) &&'
+  package: bus
+  test: TestAScheduledEventGetsNoVersionFromItsBodyButAnInsertedOneDoes

@@ -164,7 +164,8 @@ func (w *world) asProduced(msg *message.Message) *message.Message {
 		msg.Metadata[foreignType] = msg.Metadata[header.Type]
 		delete(msg.Metadata, header.Type)
 	}
-	if b := bodyIn(msg); w.plan.has("version-in-body") && b.showsVersion() {
+	if b := bodyIn(msg); w.plan.has("version-in-body") && !w.plan.has("encryption") && b.showsVersion() && msg.Metadata[header.AggregateVersion] != "" {
+		msg.Metadata[header.Inserted] = "true"
 		delete(msg.Metadata, header.AggregateVersion)
 		delete(msg.Metadata, header.Sequence)
 	}
