@@ -1,18 +1,14 @@
 package console
 
 import (
+	"cmp"
 	"context"
-	"database/sql"
 	"errors"
 	"fmt"
-	"slices"
 
 	"github.com/seambus/seambus/internal/broker"
-	"github.com/seambus/seambus/internal/db/dialect"
-	"github.com/seambus/seambus/internal/nilcheck"
+	"github.com/seambus/seambus/internal/fleet"
 	"github.com/seambus/seambus/internal/ops/system"
-	"github.com/seambus/seambus/internal/store/outboxstore"
-	"github.com/seambus/seambus/transport"
 )
 
 // sources are the services of a console that a program serves itself.
@@ -28,46 +24,41 @@ func (all sources) CompareServices(ctx context.Context) (found []system.Finding,
 	return system.Compare(system.Collect(ctx, all)), names
 }
 
-func sourcesOf(services []Service) (all sources) {
-	for i := range services {
-		all = append(all, services[i].source())
+func sourcesOf(services []fleet.Service) (all sources) {
+	for _, s := range services {
+		all = append(all, sourceOf(s))
 	}
 	return all
 }
 
-// source gives no sizes of pools, because the handles may be those of an admin service.
-func (s *Service) source() *system.Source {
+// sourceOf gives no sizes of pools, because the handles may be those of an admin service.
+func sourceOf(s fleet.Service) *system.Source {
 	to := &system.Source{
-		Name: s.Name, File: s.Name, Declared: slices.Clone(s.Subscriptions), Retired: slices.Clone(s.Retired),
-		Route:     func(string) broker.Route { return broker.Route{Transport: "default"} },
+		Service: s, File: s.Name,
 		Databases: make(map[string]func(context.Context) (system.Database, error)),
 		Brokers:   make(map[string]func(context.Context) (system.Broker, error)),
 	}
-	tables := func(db *sql.DB, set, prefix string) system.Tables {
-		name := fmt.Sprintf("%d (%s)", len(to.Databases)+1, set)
-		to.Databases[name] = func(context.Context) (system.Database, error) { return system.Database{DB: db}, nil }
-		return system.Tables{Database: name, Set: set, Prefix: prefix}
+	nameDatabase := func(at *fleet.Tables) {
+		at.Database = fmt.Sprintf("%d (%s)", len(to.Databases)+1, at.Set)
+		to.Databases[at.Database] = func(context.Context) (system.Database, error) { return system.Database{DB: at.DB}, nil }
 	}
 	if s.Inbox != nil {
-		to.Inbox = new(tables(s.Inbox.DB(), dialect.SetInbox, dialect.DefaultPrefix))
+		nameDatabase(&s.Inbox.At)
 	}
-	for _, op := range s.Outboxes {
-		db, prefix := outboxstore.Lent(op).Tables()
-		to.Outboxes = append(to.Outboxes, system.OutboxSource{Tables: tables(db, dialect.SetOutbox, prefix), Name: op.Name(), Relays: true})
+	for _, box := range s.Outboxes {
+		nameDatabase(&box.At)
 	}
-	only, _ := s.Broker.(transport.Transport)
-	transports := map[string]broker.Transport{"default": broker.Of(only)}
-	if r := broker.Of(only).Routes(); r != nil {
-		transports, to.Route = broker.Of(only).Parts(), r.Route
+	if s.Routes == nil {
+		to.Routes = map[string]broker.Route{"": {Transport: "default"}}
 	}
-	for name, t := range transports {
-		to.Brokers[name] = func(context.Context) (system.Broker, error) { return brokerOf(t) }
+	for name, t := range s.Broker.Transport().Parts() {
+		to.Brokers[cmp.Or(name, "default")] = func(context.Context) (system.Broker, error) { return brokerOf(t) }
 	}
 	return to
 }
 
 func brokerOf(t broker.Transport) (system.Broker, error) {
-	if nilcheck.IsNil(t.Public()) {
+	if t.Public() == nil {
 		return system.Broker{}, errors.New("set the service's Broker to its transport")
 	}
 	b := system.Broker{Kind: t.Capabilities().Name, Transport: t}

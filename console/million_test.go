@@ -14,6 +14,7 @@ import (
 	"github.com/seambus/seambus/console"
 	"github.com/seambus/seambus/inbox"
 	"github.com/seambus/seambus/internal/db/dialect"
+	"github.com/seambus/seambus/internal/fleet"
 	"github.com/seambus/seambus/internal/ops/status"
 	"github.com/seambus/seambus/internal/ops/trail"
 	"github.com/seambus/seambus/internal/testkit/dialecttest"
@@ -76,7 +77,7 @@ func BenchmarkPagesWithManyEvents(b *testing.B) {
 type filled struct {
 	dialecttest.Database
 	db      *sql.DB
-	service status.Service
+	service fleet.Service
 	console http.Handler
 	pages   []string
 }
@@ -98,15 +99,15 @@ func newFilled(tb testing.TB, d dialecttest.Database, rows int) *filled {
 	if err != nil {
 		tb.Fatal(err)
 	}
-	return &filled{Database: d, db: db, console: handler, pages: filledPages(rows), service: status.Service{
-		Inbox:    func(context.Context) (*inbox.Inbox, error) { return in, nil },
-		Outboxes: []status.OutboxSource{{Open: func(context.Context) (*outbox.Operator, error) { return op, nil }}},
+	return &filled{Database: d, db: db, console: handler, pages: filledPages(rows), service: fleet.Service{
+		Inbox:    fleet.InboxOf(in),
+		Outboxes: []*fleet.Outbox{{Open: fleet.OutboxOf(op).Open}},
 	}}
 }
 
 // readStatus reads what the command status reads from the database.
 func (f *filled) readStatus(tb testing.TB) {
-	r := status.NewWatcher([]status.Service{f.service}).Look(tb.Context())
+	r := status.NewWatcher([]fleet.Service{f.service}).Look(tb.Context())
 	if !strings.Contains(fmt.Sprint(r.Problems), "dead") {
 		tb.Fatalf("the status has not found the dead letters: %v", r.Problems)
 	}

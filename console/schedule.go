@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/seambus/seambus/internal/fleet"
 	"github.com/seambus/seambus/internal/ops/schedules"
-	"github.com/seambus/seambus/internal/ops/trail"
 )
 
 // schedulePage shows a schedule's latest events, and a form to run it now.
@@ -26,7 +26,7 @@ func (q *request) chosenSchedule() (*schedules.Schedule, error) {
 	if err != nil {
 		return nil, err
 	}
-	all, err := schedules.All(q.Context(), []trail.Service{*service})
+	all, err := schedules.All(q.Context(), []fleet.Service{*service})
 	if err != nil {
 		return nil, err
 	}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/seambus/seambus/inbox"
 	"github.com/seambus/seambus/internal/db/dialect"
+	"github.com/seambus/seambus/internal/fleet"
 	"github.com/seambus/seambus/internal/ops/status"
 	"github.com/seambus/seambus/internal/ops/trail"
 	"github.com/seambus/seambus/outbox"
@@ -97,7 +98,7 @@ func (p *searchPage) findOthers(q *request) error {
 			return err
 		}
 		for _, box := range s.Outboxes {
-			if err := p.findInOutbox(q.Context(), s.Name, box, q.scope().Whole); err != nil {
+			if err := p.findInOutbox(q.Context(), s.Name, box.Operator, q.scope().Whole); err != nil {
 				return err
 			}
 		}
@@ -120,7 +121,7 @@ func (p *searchPage) findGroups(r *status.Report) {
 }
 
 // findInInbox adds each cause of matching dead letters once, and then other events that the inbox stores.
-func (p *searchPage) findInInbox(ctx context.Context, s *trail.Service) error {
+func (p *searchPage) findInInbox(ctx context.Context, s *fleet.Service) error {
 	if s.Inbox == nil {
 		return nil
 	}
@@ -128,7 +129,7 @@ func (p *searchPage) findInInbox(ctx context.Context, s *trail.Service) error {
 	if err != nil {
 		return err
 	}
-	waiting, err := trail.Ready(ctx, s.Inbox, inbox.Filter{Limit: searchedLetters})
+	waiting, err := trail.Ready(ctx, s.Inbox.Inbox, inbox.Filter{Limit: searchedLetters})
 	if err != nil {
 		return err
 	}

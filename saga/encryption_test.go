@@ -17,6 +17,7 @@ import (
 	"github.com/seambus/seambus/erase"
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/inbox"
+	"github.com/seambus/seambus/internal/fleet"
 	"github.com/seambus/seambus/internal/ops/trail"
 	"github.com/seambus/seambus/internal/testkit/await"
 	"github.com/seambus/seambus/internal/testkit/dialecttest"
@@ -153,7 +154,7 @@ func TestEncryptedStateIsNoJSONAndOpensOnlyForItsInstance(t *testing.T) {
 		}
 		in, err := inbox.New(k.DB())
 		must(t, err)
-		found, err := trail.Instances(t.Context(), []trail.Service{{Inbox: in}}, "a")
+		found, err := trail.Instances(t.Context(), []fleet.Service{fleet.Of("", in)}, "a")
 		if err != nil || len(found) != 1 || string(found[0].State) != `"encrypted with key first of topic secrets"` {
 			t.Errorf("operators see %+v, %v", found, err)
 		}

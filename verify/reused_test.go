@@ -17,6 +17,7 @@ import (
 	"github.com/seambus/seambus/inbox"
 	"github.com/seambus/seambus/internal/db/dialect"
 	"github.com/seambus/seambus/internal/events/fate"
+	"github.com/seambus/seambus/internal/fleet"
 	"github.com/seambus/seambus/internal/ops/trail"
 	"github.com/seambus/seambus/internal/store/inboxstore"
 	"github.com/seambus/seambus/internal/testkit/dialecttest"
@@ -38,7 +39,7 @@ func wantTrace(s *verifytest.Scene, id string, want fate.State, others ...*outbo
 	s.Helper()
 	op, err := s.Outbox.Operator()
 	s.Must(err)
-	found, err := trail.ByID(s.Context(), []trail.Service{{Name: "all", Outboxes: append(others, op), Inbox: s.Inbox}}, id, trail.Scope{})
+	found, err := trail.ByID(s.Context(), []fleet.Service{fleet.Of("all", s.Inbox, append(others, op)...)}, id, trail.Scope{})
 	s.Must(err)
 	if got := found.Events[0].Answers; len(got) != 1 || got[0].State != want {
 		s.Fatalf("trace of %s: %+v, want %s", id, got, want)

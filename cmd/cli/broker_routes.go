@@ -21,6 +21,15 @@ func transportsOf(cfg *config.Config) map[string]config.Transport {
 	return all
 }
 
+// routesOf returns the routes of the topics that choose their transports.
+func routesOf(cfg *config.Config) map[string]broker.Route {
+	routes := make(map[string]broker.Route)
+	for topic, t := range cfg.Topics {
+		routes[topic] = broker.Route(t)
+	}
+	return routes
+}
+
 // hasLog reports whether one of the transports keeps its messages in a database.
 func hasLog(cfg *config.Config) bool {
 	return slices.ContainsFunc(slices.Collect(maps.Values(transportsOf(cfg))), func(t config.Transport) bool { return t.Name == logTransport })
@@ -35,7 +44,7 @@ func openRoutesToRead(ctx context.Context, file string, cfg *config.Config) (tra
 		}
 		return err
 	}
-	opened, routes := make(map[string]transport.Transport), make(map[string]broker.Route)
+	opened := make(map[string]transport.Transport)
 	for name, settings := range transportsOf(cfg) {
 		one := *cfg
 		one.Transport = settings
@@ -46,10 +55,7 @@ func openRoutesToRead(ctx context.Context, file string, cfg *config.Config) (tra
 		}
 		opened[name], closers = t, append(closers, closeIt)
 	}
-	for topic, t := range cfg.Topics {
-		routes[topic] = broker.Route(t)
-	}
-	r, err := swap.NewRouter(opened, cfg.Route("").Transport, routes)
+	r, err := swap.NewRouter(opened, cfg.Route("").Transport, routesOf(cfg))
 	if err != nil {
 		return nil, nil, errors.Join(err, closeAll())
 	}
@@ -65,12 +71,9 @@ func orInService(t transport.Transport, closeIt func() error, err error) (transp
 	return t, closeIt, err
 }
 
-// inService stands for a broker in the service's own process. Only heartbeats tell about its groups.
+// inService stands for a broker in the service's own process. It hides the abilities of memory, because
+// only heartbeats tell about its groups.
 type inService struct{ transport.Transport }
-
-func (inService) Inspect(context.Context, string, string) (transport.GroupState, error) {
-	return transport.GroupState{Lag: -1, Oldest: -1, Members: -1}, nil
-}
 
 // groupsOn checks that a transport answers, and returns its groups if it can list them.
 func groupsOn(ctx context.Context, t broker.Transport) (subs []transport.Subscription, err error) {

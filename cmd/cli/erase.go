@@ -111,27 +111,20 @@ func openToErase(c *cobra.Command, all *services, file string) (to erase.Service
 	if err != nil {
 		return to, err
 	}
-	to = erase.Service{Name: s.name, Subscriptions: subscriptionsIn(s.config)}
-	for i := range s.stores {
-		at := &s.stores[i]
-		if err := at.exists(); err != nil {
-			return to, err
-		}
-		db, err := all.pool(at.place)
-		switch {
-		case err != nil:
-			return to, err
-		case at.set == dialect.SetInbox:
-			to.Inbox = db
-		case at.set == dialect.SetLog:
-			to.Logs = append(to.Logs, erase.Tables{DB: db, Prefix: at.prefix})
-		default:
-			to.Outboxes = append(to.Outboxes, erase.Tables{DB: db, Prefix: at.prefix})
-		}
+	if err = filesExist(s.stores); err == nil {
+		err = all.add(s, s.name, s.stores)
 	}
-	t, closeIt := all.connectBroker(c.Context(), s)
-	all.closeLater(closeIt)
-	to.Transport = t
+	if err != nil {
+		return to, err
+	}
+	from := &all.fleet[len(all.fleet)-1]
+	to = erase.Service{Name: from.Name, Subscriptions: from.Declared, Inbox: from.InboxDB(), Transport: connectBroker(c.Context(), from.Broker)}
+	for _, box := range from.Outboxes {
+		to.Outboxes = append(to.Outboxes, erase.Tables{DB: box.At.DB, Prefix: box.At.Prefix})
+	}
+	if from.Log != nil {
+		to.Logs = []erase.Tables{{DB: from.Log.DB, Prefix: from.Log.Prefix}}
+	}
 	return to, nil
 }
 

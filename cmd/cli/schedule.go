@@ -12,9 +12,9 @@ import (
 
 	"github.com/seambus/seambus/internal/db/dialect"
 	"github.com/seambus/seambus/internal/events/fate"
+	"github.com/seambus/seambus/internal/fleet"
 	"github.com/seambus/seambus/internal/ops/label"
 	"github.com/seambus/seambus/internal/ops/schedules"
-	"github.com/seambus/seambus/internal/ops/trail"
 )
 
 type scheduleFlags struct {
@@ -52,7 +52,7 @@ It is safe to repeat the command. It gets the event of an earlier request if tha
 }
 
 // onSchedule returns a command's function that calls fn with the schedule that the argument names.
-func (f *scheduleFlags) onSchedule(fn func(*cobra.Command, *schedules.Schedule, []trail.Service) error) func(*cobra.Command, []string) error {
+func (f *scheduleFlags) onSchedule(fn func(*cobra.Command, *schedules.Schedule, []fleet.Service) error) func(*cobra.Command, []string) error {
 	return func(c *cobra.Command, args []string) (err error) {
 		t, err := f.open(c)
 		if err != nil {
@@ -82,7 +82,7 @@ func (f *scheduleFlags) onSchedule(fn func(*cobra.Command, *schedules.Schedule, 
 	}
 }
 
-func (f *scheduleFlags) show(c *cobra.Command, s *schedules.Schedule, services []trail.Service) error {
+func (f *scheduleFlags) show(c *cobra.Command, s *schedules.Schedule, services []fleet.Service) error {
 	h, err := s.Latest(c.Context(), services)
 	if err != nil {
 		return err
@@ -131,7 +131,7 @@ func outcomeOf(o *schedules.Occurrence) string {
 	return cmp.Or(strings.Join(answers, "; "), "recorded; no inbox here knows a group of its topic")
 }
 
-func (f *scheduleFlags) run(c *cobra.Command, s *schedules.Schedule, _ []trail.Service) error {
+func (f *scheduleFlags) run(c *cobra.Command, s *schedules.Schedule, _ []fleet.Service) error {
 	if !dialect.Signed(f.order.By, f.order.Why) {
 		return fmt.Errorf("%w: %w", errUsage, errAudit)
 	}

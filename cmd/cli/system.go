@@ -17,6 +17,7 @@ import (
 	"github.com/seambus/seambus/internal/broker"
 	"github.com/seambus/seambus/internal/db/dbpool"
 	"github.com/seambus/seambus/internal/db/dialect"
+	"github.com/seambus/seambus/internal/fleet"
 	"github.com/seambus/seambus/internal/ops/system"
 	"github.com/seambus/seambus/transport"
 	"github.com/seambus/seambus/transport/sqllog"
@@ -46,9 +47,9 @@ func (f systemFiles) compare(ctx context.Context) []system.Finding {
 
 func (f systemFiles) sources() (all []*system.Source) {
 	for _, file := range f.files {
-		s := &system.Source{Err: errors.New("`seambus check` finds problems in it")}
-		if cfg, err := (&configFlags{file: file, set: f.set, own: f.own}).load(); err == nil {
-			s = (&loadedService{file: file, config: cfg}).source()
+		s, err := f.source(file)
+		if err != nil {
+			s = &system.Source{Err: errors.New("`seambus check` finds problems in it")}
 		}
 		s.File = withoutLogins(file, f.files)
 		s.Retired = append(s.Retired, f.retired...)
@@ -57,12 +58,16 @@ func (f systemFiles) sources() (all []*system.Source) {
 	return all
 }
 
-func (s *loadedService) source() *system.Source {
-	cfg := s.config
+func (f systemFiles) source(file string) (*system.Source, error) {
+	cfg, err := (&configFlags{file: file, set: f.set, own: f.own}).load()
+	if err != nil {
+		return nil, err
+	}
+	stores, err := (&connection{config: file}).stores(cfg)
+	s := &loadedService{file: file, config: cfg}
 	to := &system.Source{
-		Name: cfg.Service, Declared: subscriptionsIn(cfg), Retired: s.retired(),
+		Service:   s.describe(cfg.Service, stores, nil),
 		Topics:    slices.AppendSeq(slices.Clone(cfg.Watch), maps.Keys(cfg.Topics)),
-		Route:     func(topic string) broker.Route { return broker.Route(cfg.Route(topic)) },
 		Databases: make(map[string]func(context.Context) (system.Database, error)),
 		Brokers:   make(map[string]func(context.Context) (system.Broker, error)),
 	}
@@ -72,15 +77,7 @@ func (s *loadedService) source() *system.Source {
 	for name := range transportsOf(cfg) {
 		to.Brokers[name] = func(ctx context.Context) (system.Broker, error) { return s.broker(ctx, name) }
 	}
-	for _, name := range slices.Sorted(maps.Keys(cfg.Outboxes)) {
-		box := cfg.Outboxes[name]
-		at := system.Tables{Database: cfg.OutboxDatabase(name), Set: dialect.SetOutbox, Prefix: cmp.Or(box.Prefix, dialect.DefaultPrefix)}
-		to.Outboxes = append(to.Outboxes, system.OutboxSource{Tables: at, Name: name, Relays: box.Relay == nil || *box.Relay})
-	}
-	if cfg.Inbox != nil {
-		to.Inbox = &system.Tables{Database: cfg.InboxDatabase(), Set: dialect.SetInbox, Prefix: dialect.DefaultPrefix}
-	}
-	return to
+	return to, err
 }
 
 func (s *loadedService) database(ctx context.Context, name string) (system.Database, error) {
@@ -145,7 +142,7 @@ func (s *loadedService) broker(ctx context.Context, name string) (b system.Broke
 	case *watermillsql.Settings:
 		for database := range one.Databases {
 			if database == settings.Database || len(one.Databases) == 1 {
-				b.Tables = &system.Tables{Database: database}
+				b.Tables = &fleet.Tables{Database: database}
 				b.Where = "Watermill's tables in " + one.Databases[database].URL.String()
 			}
 		}
@@ -162,7 +159,7 @@ func (s *loadedService) broker(ctx context.Context, name string) (b system.Broke
 // describeLog does not open the transport sql, because its tables may not exist yet.
 func (s *loadedService) describeLog(b *system.Broker) {
 	database, prefix, _ := s.config.TransportTables()
-	b.Tables = &system.Tables{Database: database, Set: dialect.SetLog, Prefix: prefix}
+	b.Tables = &fleet.Tables{Database: database, Set: dialect.SetLog, Prefix: prefix}
 	b.Where = "the log in " + s.config.Databases[database].URL.String()
 	if prefix != dialect.DefaultPrefix {
 		b.Where += " with the prefix " + prefix

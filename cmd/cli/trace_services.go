@@ -13,7 +13,7 @@ import (
 	"github.com/seambus/seambus/inbox"
 	"github.com/seambus/seambus/internal/db/dbschema"
 	"github.com/seambus/seambus/internal/db/dialect"
-	"github.com/seambus/seambus/internal/ops/trail"
+	"github.com/seambus/seambus/internal/fleet"
 	"github.com/seambus/seambus/outbox"
 )
 
@@ -31,7 +31,6 @@ func (f *serviceFlags) bind(flags *pflag.FlagSet) {
 // traced are the services whose events trace and the console show. Their databases have answered.
 type traced struct {
 	services
-	all        []trail.Service
 	identities map[any]string // of the tables of each inbox and outbox
 }
 
@@ -55,20 +54,20 @@ func (f *serviceFlags) open(c *cobra.Command) (_ *traced, err error) {
 		if len(stores) == 0 && len(s.config.Subscriptions) == 0 {
 			return t, fmt.Errorf("%w: %s has neither outboxes nor an inbox", errUsage, file)
 		}
-		var to trail.Service
+		var to fleet.Service
 		if len(f.files) > 1 {
 			to.Name = s.uniqueName
 		}
 		for i := range stores {
-			if err := t.add(c.Context(), &to, &stores[i], inboxOptions(s.config)...); err != nil {
+			if err := t.addOpen(c.Context(), &to, &stores[i], inboxOptions(s.config)...); err != nil {
 				f.files = []string{file} // run adds this flag to a command that the error recommends
 				return t, err
 			}
 		}
-		t.all = append(t.all, to)
+		t.fleet = append(t.fleet, to)
 	}
-	for i := range t.all {
-		t.all[i].Retired = t.retired(nil)
+	for i := range t.fleet {
+		t.fleet[i].Retired = t.retired(nil)
 	}
 	return t, nil
 }
@@ -87,7 +86,7 @@ func (f *serviceFlags) openGiven(ctx context.Context, t *traced) error {
 	if err != nil {
 		return err
 	}
-	var to trail.Service
+	var to fleet.Service
 	for _, set := range []string{dialect.SetOutbox, dialect.SetInbox} {
 		has := false
 		err := p.with(ctx, func(db *sql.DB) error {
@@ -102,19 +101,19 @@ func (f *serviceFlags) openGiven(ctx context.Context, t *traced) error {
 			continue
 		}
 		of := store{place: p, set: set, prefix: dialect.DefaultPrefix, name: "default", retention: defaultRetention}
-		if err := t.add(ctx, &to, &of); err != nil {
+		if err := t.addOpen(ctx, &to, &of); err != nil {
 			return err
 		}
 	}
 	if to.Inbox == nil && len(to.Outboxes) == 0 {
 		return fmt.Errorf("the database in %s has neither an outbox nor an inbox: %w", p.where, dbschema.ErrSchema)
 	}
-	t.all = append(t.all, to)
+	t.fleet = append(t.fleet, to)
 	return nil
 }
 
-// add connects to a store, and adds it to its service.
-func (t *traced) add(ctx context.Context, to *trail.Service, of *store, opts ...inbox.Option) error {
+// addOpen connects to a store, and adds it to its service.
+func (t *traced) addOpen(ctx context.Context, to *fleet.Service, of *store, opts ...inbox.Option) error {
 	if err := of.exists(); err != nil {
 		return err
 	}
@@ -126,15 +125,18 @@ func (t *traced) add(ctx context.Context, to *trail.Service, of *store, opts ...
 		return fmt.Errorf("reach the database in %s: %w", of.where, err)
 	}
 	if of.set == dialect.SetInbox {
-		if to.Inbox, err = inbox.New(db, opts...); err == nil {
+		in, err := inbox.New(db, opts...)
+		if err == nil {
+			to.Inbox = fleet.InboxOf(in)
 			t.identities[to.Inbox], err = of.identity(ctx, db)
 		}
 		return err
 	}
 	op, err := outbox.NewOperator(db, outbox.WithTablePrefix(of.prefix), outbox.WithRetention(of.retention), outbox.WithName(of.name))
-	to.Outboxes = append(to.Outboxes, op)
 	if err == nil {
-		t.identities[op], err = of.identity(ctx, db)
+		box := fleet.OutboxOf(op)
+		to.Outboxes = append(to.Outboxes, box)
+		t.identities[box], err = of.identity(ctx, db)
 	}
 	return err
 }

@@ -1,63 +1,37 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 
 	"github.com/seambus/seambus/config"
 	"github.com/seambus/seambus/internal/broker"
-	"github.com/seambus/seambus/internal/db/dialect"
 	"github.com/seambus/seambus/transport/kafka"
 	"github.com/seambus/seambus/transport/nats"
 	"github.com/seambus/seambus/transport/sqs"
 	"github.com/seambus/seambus/verify"
 )
 
-// compared are the services of a comparison.
-type compared struct {
-	services
-	all []verify.Service // one for each loaded service, without transports
-}
-
 // loadCompared reads the files. It does not connect, because what cannot be reached belongs in the report.
-func loadCompared(c *cobra.Command, files []string, own ownDrivers) (*compared, error) {
-	set := &compared{services: services{own: own}}
-	var err error
+func loadCompared(c *cobra.Command, files []string, own ownDrivers) (*services, error) {
+	all := &services{own: own}
+	var errs []error
 	for _, file := range files {
-		err = errors.Join(err, set.add(c, file))
-	}
-	if err != nil {
-		return nil, errors.Join(err, set.close())
-	}
-	return set, nil
-}
-
-func (set *compared) add(c *cobra.Command, file string) error {
-	s, err := set.load(c, file)
-	if err != nil {
-		return err
-	}
-	to := verify.Service{Name: s.name, Broker: brokerName(file, set.own), Subscriptions: subscriptionsIn(s.config), Retired: s.retired()}
-	stores := s.outboxesAndInbox()
-	for i := range stores {
-		at := &stores[i]
-		db, err := set.pool(at.place)
-		switch {
-		case err != nil:
-			return err
-		case at.set == dialect.SetInbox:
-			to.Inbox = db
-		default:
-			to.Outboxes = append(to.Outboxes, verify.Outbox{DB: db, Prefix: at.prefix, Name: at.name})
+		s, err := all.load(c, file)
+		if err == nil {
+			err = all.add(s, s.name, s.outboxesAndInbox())
 		}
+		errs = append(errs, err)
 	}
-	set.all = append(set.all, to)
-	return nil
+	if err := errors.Join(errs...); err != nil {
+		return nil, errors.Join(err, all.close())
+	}
+	return all, nil
 }
 
 // brokerName returns the kind of a file's broker with its prefix, or nothing if the settings cannot be read.
@@ -97,36 +71,31 @@ func prefixOf(cfg *config.Config) string {
 	return prefix
 }
 
-// with connects to the consumers' brokers, and calls fn.
-func (set *compared) with(ctx context.Context, fn func([]verify.Service) (*verify.Report, error)) (*verify.Report, error) {
-	if err := set.filesExist(); err != nil {
+// with connects to the consumers' brokers, and calls fn. A repeated comparison connects again each time.
+func (all *services) with(ctx context.Context, fn func([]verify.Service) (*verify.Report, error)) (*verify.Report, error) {
+	if err := all.filesExist(); err != nil {
 		return nil, err
 	}
-	all := slices.Clone(set.all)
-	var closers []func() error
-	for i, s := range set.loaded {
-		if all[i].Inbox != nil {
-			t, closeIt := set.connectBroker(ctx, s)
-			all[i].Transport = t
-			closers = append(closers, closeIt)
+	var compared []verify.Service
+	for _, s := range all.fleet {
+		to := s.ForVerify()
+		to.Broker = s.Broker.Name
+		if s.Inbox != nil {
+			to.Transport = connectBroker(ctx, s.Broker)
 		}
+		compared = append(compared, to)
 	}
-	r, err := fn(all)
-	for _, closeIt := range closers {
-		err = errors.Join(err, closeIt())
+	r, err := fn(compared)
+	for _, s := range all.fleet {
+		err = errors.Join(err, s.Broker.Close())
 	}
 	return r, err
 }
 
 // filesExist returns an error if the SQLite file of an outbox or inbox is missing.
-func (set *compared) filesExist() error {
-	for _, s := range set.loaded {
-		stores := s.outboxesAndInbox()
-		for i := range stores {
-			if err := stores[i].exists(); err != nil {
-				return err
-			}
-		}
+func (all *services) filesExist() (err error) {
+	for _, s := range all.loaded {
+		err = cmp.Or(err, filesExist(s.outboxesAndInbox()))
 	}
-	return nil
+	return err
 }

@@ -100,7 +100,7 @@ func (w *verifyWatch) check(files []string) (err error) {
 	return err
 }
 
-func (w *verifyWatch) compare(ctx context.Context, all *compared, retired []transport.Subscription) {
+func (w *verifyWatch) compare(ctx context.Context, all *services, retired []transport.Subscription) {
 	r, err := all.with(ctx, func(services []verify.Service) (*verify.Report, error) {
 		return verify.Compare(ctx, services, verify.Options{Since: time.Now().Add(-w.since), Topics: w.topics, Retired: retired, MaxIDs: 100})
 	})

@@ -10,6 +10,7 @@ package broker
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"maps"
@@ -37,11 +38,38 @@ func Of(t transport.Transport) Transport {
 	return Transport{given: t}
 }
 
+// OfInspector is [Of] for a value that need not be a transport. It must not be nil.
+func OfInspector(i transport.Inspector) Transport {
+	if t, ok := i.(transport.Transport); ok {
+		return Of(t)
+	}
+	return Of(inspector{Inspector: i})
+}
+
+// inspector only answers questions about groups. It cannot publish or subscribe.
+type inspector struct {
+	transport.Transport
+	transport.Inspector
+}
+
+func (inspector) Capabilities() transport.Capabilities { return transport.Capabilities{} }
+
+func (i inspector) FindMissing(ctx context.Context, topic, group string) (string, error) {
+	if f, ok := i.Inspector.(transport.Finder); ok {
+		return f.FindMissing(ctx, topic, group)
+	}
+	return "", nil
+}
+
 // Exists reports whether t is not the zero Transport.
 func (t Transport) Exists() bool { return t.given != nil }
 
 // Public returns t for a program: the driver's own transport if t stands for just that, and otherwise t.
+// It returns nil if t does not stand for a transport.
 func (t Transport) Public() transport.Transport {
+	if _, only := t.given.(inspector); only {
+		return nil
+	}
 	if _, late := t.given.(*Late); late || t.Routes() != nil || t.Changing() {
 		return t
 	}

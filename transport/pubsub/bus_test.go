@@ -24,6 +24,7 @@ import (
 	"github.com/seambus/seambus/inbox"
 	"github.com/seambus/seambus/internal/crash"
 	"github.com/seambus/seambus/internal/db/dialect"
+	"github.com/seambus/seambus/internal/fleet"
 	"github.com/seambus/seambus/internal/ops/status"
 	"github.com/seambus/seambus/internal/testkit/await"
 	"github.com/seambus/seambus/internal/testkit/dialecttest"
@@ -194,8 +195,8 @@ func everyTenSeconds(attempts int) bus.Option {
 
 // status returns the text of what `seambus status` finds without the broker.
 func (k *kitchen) status() string {
-	service := status.Service{Name: "kitchen", Inbox: func(context.Context) (*inbox.Inbox, error) { return inbox.New(k.db) }}
-	return fmt.Sprint(status.NewWatcher([]status.Service{service}).Look(k.t.Context()).Groups[0].Problems)
+	service := fleet.Service{Name: "kitchen", Inbox: &fleet.Inbox{Open: func(context.Context) (*inbox.Inbox, error) { return inbox.New(k.db) }}}
+	return fmt.Sprint(status.NewWatcher([]fleet.Service{service}).Look(k.t.Context()).Groups[0].Problems)
 }
 
 func TestStatusAndHealthShowASubscriptionThatOnlyFails(t *testing.T) {

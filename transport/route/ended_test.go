@@ -15,6 +15,7 @@ import (
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/inbox"
 	"github.com/seambus/seambus/internal/broker"
+	"github.com/seambus/seambus/internal/fleet"
 	"github.com/seambus/seambus/internal/ops/swapstatus"
 	"github.com/seambus/seambus/internal/testkit/await"
 	"github.com/seambus/seambus/internal/testkit/dialecttest"
@@ -91,10 +92,15 @@ func (s *scene) service() verify.Service {
 	return verify.Service{Name: "shop", Outboxes: []verify.Outbox{{DB: s.shop, Prefix: "shop_"}}, Inbox: s.own}
 }
 
+func (s *scene) withRoutes(routes map[string]broker.Route) []fleet.Service {
+	shop := []*fleet.Outbox{{At: fleet.Tables{DB: s.shop, Prefix: "shop_"}}}
+	return []fleet.Service{{Name: "shop", Outboxes: shop, Inbox: &fleet.Inbox{At: fleet.Tables{DB: s.own}}, Routes: routes}}
+}
+
 func (s *scene) wantSwapStatus(topic route.Topic, want string) {
 	s.t.Helper()
 	routes := map[string]broker.Route{"": {Transport: "a"}, "orders": {Transport: topic.Transport, From: topic.From}}
-	got, err := swapstatus.Read(s.t.Context(), []swapstatus.Service{{Service: s.service(), Routes: routes}}, swapstatus.Options{})
+	got, err := swapstatus.Read(s.t.Context(), s.withRoutes(routes), swapstatus.Options{})
 	if check(s.t, err); got[0].State != want {
 		s.t.Errorf("got %s, want %s: %+v", got[0].State, want, got[0].Parts)
 	}
@@ -191,7 +197,7 @@ func TestTheCommandsLetAGroupWithEndedEventsFinishTheChange(t *testing.T) {
 		s.produce("shop", s.routed(aToB))
 		s.publish("shop", "bad in step 2")
 		await.Virtual(5 * time.Second)
-		got, err := swapstatus.Read(s.t.Context(), []swapstatus.Service{{Service: s.service()}}, swapstatus.Options{})
+		got, err := swapstatus.Read(s.t.Context(), s.withRoutes(nil), swapstatus.Options{})
 		if check(s.t, err); got[0].State == swapstatus.Ready {
 			s.t.Errorf("ready although the old broker has an event: %+v", got[0].Parts)
 		}

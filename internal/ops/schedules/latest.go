@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/seambus/seambus/internal/events/recurrence"
+	"github.com/seambus/seambus/internal/fleet"
 	"github.com/seambus/seambus/internal/ops/trail"
 	"github.com/seambus/seambus/internal/store/outboxstore"
 )
@@ -36,7 +37,7 @@ type History struct {
 }
 
 // Latest returns the schedule's latest events, and what became of them in the services.
-func (s *Schedule) Latest(ctx context.Context, services []trail.Service) (h History, err error) {
+func (s *Schedule) Latest(ctx context.Context, services []fleet.Service) (h History, err error) {
 	if h, err = s.requested(ctx); err != nil {
 		return h, err
 	}

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/seambus/seambus/internal/ops/trail"
+	"github.com/seambus/seambus/internal/fleet"
 	"github.com/seambus/seambus/internal/safetext/spelling"
 	"github.com/seambus/seambus/outbox"
 )
@@ -26,7 +26,7 @@ type Schedule struct {
 func (s *Schedule) Off() bool { return s.Rule == outbox.ScheduleOff }
 
 // All returns the schedules of the services.
-func All(ctx context.Context, services []trail.Service) (all []Schedule, _ error) {
+func All(ctx context.Context, services []fleet.Service) (all []Schedule, _ error) {
 	for _, service := range services {
 		for _, box := range service.Outboxes {
 			found, err := box.Schedules(ctx)
@@ -34,7 +34,7 @@ func All(ctx context.Context, services []trail.Service) (all []Schedule, _ error
 				return nil, err
 			}
 			for _, s := range found {
-				all = append(all, Schedule{s, service.Name, box})
+				all = append(all, Schedule{s, service.Name, box.Operator})
 			}
 		}
 	}

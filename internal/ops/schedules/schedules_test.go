@@ -15,9 +15,9 @@ import (
 
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/internal/db/dialect"
+	"github.com/seambus/seambus/internal/fleet"
 	"github.com/seambus/seambus/internal/flow/outboxlink"
 	"github.com/seambus/seambus/internal/ops/schedules"
-	"github.com/seambus/seambus/internal/ops/trail"
 	"github.com/seambus/seambus/internal/testkit/await"
 	"github.com/seambus/seambus/internal/testkit/dialecttest"
 	"github.com/seambus/seambus/outbox"
@@ -41,7 +41,7 @@ type shop struct {
 
 	db       *sql.DB
 	rule     string
-	services []trail.Service
+	services []fleet.Service
 }
 
 func newShop(t *testing.T, d dialecttest.Database, rule string) *shop {
@@ -49,7 +49,7 @@ func newShop(t *testing.T, d dialecttest.Database, rule string) *shop {
 	s := &shop{T: t, db: d.Migrated(t, dialect.SetOutbox, dialect.SetRecurring), rule: rule}
 	op, err := outbox.NewOperator(s.db)
 	s.must(err)
-	s.services = []trail.Service{{Outboxes: []*outbox.Operator{op}}}
+	s.services = []fleet.Service{fleet.Of("", nil, op)}
 	s.must(outboxlink.Of(s.box()).RecordDue(t.Context(), 0)) // the first start
 	return s
 }

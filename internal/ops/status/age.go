@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/seambus/seambus/inbox"
+	"github.com/seambus/seambus/internal/fleet"
 	"github.com/seambus/seambus/internal/safetext/errtext"
 	"github.com/seambus/seambus/internal/store/inboxstore"
 	"github.com/seambus/seambus/internal/store/outboxstore"
@@ -70,7 +71,7 @@ type Age struct {
 type groupOf struct {
 	transport.Subscription
 
-	service *Service
+	service *fleet.Service
 }
 
 // question is a group whose age a reading needs. Its answer goes into groups.
@@ -89,8 +90,8 @@ type question struct {
 type producer struct {
 	*outboxstore.Reader
 
-	source  *OutboxSource
-	service *Service
+	source  *fleet.Outbox
+	service *fleet.Service
 }
 
 // readAges asks outboxes and inboxes for what brokers have not said.
@@ -102,7 +103,7 @@ func (w *Watcher) readAges(ctx context.Context, facts []Facts) {
 	for i := range facts {
 		s, f := &w.services[i], &facts[i]
 		settings := sync.OnceValues(func() (*inboxstore.Reader, error) {
-			in, err := s.Inbox(ctx)
+			in, err := s.Inbox.Open(ctx)
 			if err != nil {
 				return nil, err
 			}
@@ -118,7 +119,7 @@ func (w *Watcher) readAges(ctx context.Context, facts []Facts) {
 			case !asked || g.Err != nil || g.MovedTo != "", g.Lag < 0 && a != nil && a.Reported != nil && a.Reported.Lag >= 0:
 			case g.Lag != 0 && g.Oldest < 0, g.Copies != noCopies:
 				waiting = append(waiting, q)
-			case g.Lag == 0 && s.opaque(sub.Topic):
+			case g.Lag == 0 && opaque(s, sub.Topic):
 				empty = append(empty, q)
 			case g.Lag == 0: // during a change of broker, the next answer may have no age
 				w.marksOf(q.groupOf).cleared = g.Asked.Add(-countDelay)
@@ -191,7 +192,7 @@ func (w *Watcher) ageOf(ctx context.Context, at question, broker *GroupFacts) *A
 	}
 	s := &search{marks: w.marksOf(at.groupOf), broker: broker, left: w.mostRows, counted: make(map[scan.Identity]bool)}
 	s.countedFrom = broker.At
-	if delay := at.service.lagDelay(at.Topic); delay > 0 {
+	if delay := at.service.Broker.Transport().For(at.Topic).Capabilities().LagDelay; delay > 0 {
 		s.countedFrom = broker.Asked.Add(-delay - handlerTime)
 	}
 	doubt, err := at.compare(ctx, s)
@@ -216,7 +217,7 @@ func ageAt(t time.Time) time.Duration {
 
 // compare runs a search in all outboxes, and returns why its result may be too young.
 func (q question) compare(ctx context.Context, s *search) (doubt string, _ error) {
-	in, err := q.service.Inbox(ctx)
+	in, err := q.service.Inbox.Open(ctx)
 	if err != nil {
 		return "", err
 	}
@@ -224,7 +225,7 @@ func (q question) compare(ctx context.Context, s *search) (doubt string, _ error
 	if err != nil {
 		return "", err
 	}
-	if err = s.begin(ctx, settings.Of(q.Topic, q.Group), q.service.brokerName()); err != nil {
+	if err = s.begin(ctx, settings.Of(q.Topic, q.Group), brokerName(q.service)); err != nil {
 		return "", err
 	}
 	producers, err := q.producers()
@@ -293,7 +294,7 @@ func (w *Watcher) producers(ctx context.Context) (all []producer, _ error) {
 			if err != nil {
 				return nil, fmt.Errorf("outbox %s: %w", op.Name(), err)
 			}
-			all = append(all, producer{r, &s.Outboxes[j], s})
+			all = append(all, producer{r, s.Outboxes[j], s})
 		}
 	}
 	return all, nil

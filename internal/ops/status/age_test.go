@@ -18,6 +18,7 @@ import (
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/inbox"
 	"github.com/seambus/seambus/internal/db/dialect"
+	"github.com/seambus/seambus/internal/fleet"
 	"github.com/seambus/seambus/internal/store/inboxstore"
 	"github.com/seambus/seambus/internal/store/outboxstore"
 	"github.com/seambus/seambus/internal/store/scan"
@@ -34,7 +35,7 @@ type shop struct {
 	in      *inbox.Inbox
 	tr      *memory.Transport
 	broker  countOnly
-	service Service
+	service fleet.Service
 	watcher *Watcher
 	fails   atomic.Bool // the handler asks for a delay
 }
@@ -50,12 +51,12 @@ func withShop(t *testing.T, before int, fn func(s *shop)) {
 		must(t, err)
 		s.in, err = inbox.New(s.db)
 		must(t, err)
-		s.service = Service{
-			Broker:   &s.broker,
-			Inbox:    func(context.Context) (*inbox.Inbox, error) { return s.in, nil },
-			Outboxes: []OutboxSource{{Open: func(context.Context) (*outbox.Operator, error) { return op, nil }}},
+		s.service = fleet.Service{
+			Broker:   owned(&s.broker),
+			Inbox:    fleet.InboxOf(s.in),
+			Outboxes: []*fleet.Outbox{{Open: fleet.OutboxOf(op).Open}},
 		}
-		s.watcher = NewWatcher([]Service{s.service})
+		s.watcher = NewWatcher([]fleet.Service{s.service})
 		for seq := range before {
 			s.publish(seq+1, "order.placed")
 		}
@@ -140,7 +141,7 @@ func TestOneLateKeyHasItsRealAgeWhileOtherKeysFlow(t *testing.T) {
 		await.Virtual(211 * time.Second)
 		s.flow(5)
 		s.want(1, "warning behind {1 3m33s 1}", "")
-		s.watcher = NewWatcher([]Service{s.service})
+		s.watcher = NewWatcher([]fleet.Service{s.service})
 		s.want(1, "warning behind {1 3m33s 1}", "")
 		s.arrive(3)
 		s.want(0, "fine {0 0s 1}", "")
@@ -161,10 +162,10 @@ func TestALostEventIsLateAlthoughTheBrokerCountsNothing(t *testing.T) {
 
 		s.exec(`DELETE FROM seambus_inbox`) // as the sweep does
 		s.exec(`UPDATE seambus_outbox SET created_at = created_at - ?1, published_at = published_at - ?1`, (2 * inboxstore.DefaultRetention).Microseconds())
-		s.watcher = NewWatcher([]Service{s.service})
+		s.watcher = NewWatcher([]fleet.Service{s.service})
 		s.want(0, "fine {0 0s 1}", "")
 		s.service.Outboxes = nil
-		s.watcher = NewWatcher([]Service{s.service})
+		s.watcher = NewWatcher([]fleet.Service{s.service})
 		s.want(0, "fine {0 0s 1}", "")
 	})
 }
@@ -262,7 +263,7 @@ func TestTheAgeIsUnknownWithoutTheOutboxOfEachProducer(t *testing.T) {
 		s.arrive(99)
 		s.want(2, "unknown unknown {2 -1ns 1}", "Add the configuration of each producer")
 		s.service.Outboxes = nil
-		s.watcher = NewWatcher([]Service{s.service})
+		s.watcher = NewWatcher([]fleet.Service{s.service})
 		s.want(2, "unknown unknown {2 -1ns 1}", "Add the configuration of each producer")
 	})
 }
@@ -361,7 +362,7 @@ func TestASearchThatTimesOutDoesNotClaimTooManyRows(t *testing.T) {
 			}
 			return open(ctx)
 		}
-		s.watcher = NewWatcher([]Service{s.service})
+		s.watcher = NewWatcher([]fleet.Service{s.service})
 		s.want(1, "unknown unknown {1 -1ns 1}", "has not ended in time")
 	})
 }
@@ -398,7 +399,7 @@ func TestABrokerThatCannotCountIsUnknownWithoutEachProducer(t *testing.T) {
 		s.arrive(98)
 		s.want(noCount, unknown, remedy)
 		s.service.Outboxes = nil
-		s.watcher = NewWatcher([]Service{s.service})
+		s.watcher = NewWatcher([]fleet.Service{s.service})
 		s.want(noCount, unknown, remedy)
 	})
 }

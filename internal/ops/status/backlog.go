@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/seambus/seambus/internal/fleet"
 	"github.com/seambus/seambus/internal/store/inboxstore"
 	"github.com/seambus/seambus/transport"
 )
@@ -42,8 +43,8 @@ func (w *Watcher) readBusiestKeys(ctx context.Context, facts []Facts, r *Report)
 }
 
 // busiestKey returns no key after an error. The group is then judged by the age of its events alone.
-func busiestKey(ctx context.Context, s *Service, at Place) (b BusiestKey) {
-	in, err := s.Inbox(ctx)
+func busiestKey(ctx context.Context, s *fleet.Service, at Place) (b BusiestKey) {
+	in, err := s.Inbox.Open(ctx)
 	if err != nil {
 		return b
 	}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/seambus/seambus/internal/broker"
 	"github.com/seambus/seambus/internal/db/dialect"
+	"github.com/seambus/seambus/internal/fleet"
 	"github.com/seambus/seambus/internal/store/inboxstore"
 	"github.com/seambus/seambus/internal/swap"
 	"github.com/seambus/seambus/transport"
@@ -15,46 +16,6 @@ import (
 // During a change of broker the given file may be a step ahead of the group's processes, or behind them.
 // So a group is judged on the brokers that it reads. Messages on the other broker may be copies of events
 // that it has handled, and only outboxes and inbox can tell.
-
-// Router may be implemented by a service's broker.
-type Router interface {
-	// Transports returns the names of the transports that the service uses for a topic.
-	Transports(topic string) []string
-	// InspectEach returns the result of [swap.InspectEach] for the broker's transport.
-	InspectEach(ctx context.Context, sub transport.Subscription) ([]transport.GroupState, error)
-	// Skipped returns the result of [swap.Inbox.Lacks] for the broker's transport.
-	Skipped(ctx context.Context, in *swap.Inbox, sub transport.Subscription) error
-}
-
-// router returns nil if the service's broker tells nothing about routes.
-func (s *Service) router() Router {
-	if r, ok := s.Broker.(broker.Transport); ok && r.Routes() != nil {
-		return ownRouter{r}
-	}
-	r, _ := s.Broker.(Router)
-	return r
-}
-
-// ownRouter is the transport that a program has given to its console.
-type ownRouter struct{ router broker.Transport }
-
-func (r ownRouter) Transports(topic string) []string { return r.router.Routes().Route(topic).Names() }
-
-func (r ownRouter) InspectEach(ctx context.Context, sub transport.Subscription) ([]transport.GroupState, error) {
-	return r.router.InspectEach(ctx, sub.Topic, sub.Group)
-}
-
-func (r ownRouter) Skipped(ctx context.Context, in *swap.Inbox, sub transport.Subscription) error {
-	return in.Lacks(ctx, r.router, sub)
-}
-
-func (s *Service) inspectEach(ctx context.Context, sub transport.Subscription) ([]transport.GroupState, error) {
-	if r := s.router(); r != nil {
-		return r.InspectEach(ctx, sub)
-	}
-	state, err := s.Broker.Inspect(ctx, sub.Topic, sub.Group)
-	return []transport.GroupState{state}, err
-}
 
 // Copies says whether the state of a group leaves out the messages on one broker of a change.
 type Copies int
@@ -127,14 +88,14 @@ func (f *Facts) changes(topic string) bool {
 
 // beforeChange reports whether the service's file has a change of broker, and its inbox shows that the group
 // has not entered it. It returns false after an error.
-func (f *Facts) beforeChange(ctx context.Context, s *Service, sub transport.Subscription) bool {
+func (f *Facts) beforeChange(ctx context.Context, s *fleet.Service, sub transport.Subscription) bool {
 	if !f.changes(sub.Topic) || f.InboxErr != nil {
 		return false
 	}
 	if f.activity(sub) == nil {
 		return f.HasInbox && slices.Contains(f.Declared, sub)
 	}
-	stored, err := s.progressOf(ctx, sub)
+	stored, err := progressOf(ctx, s, sub)
 	names := f.Transports(sub.Topic)
 	route := broker.Route{From: names[0], Transport: names[1]}
 	return err == nil && !route.HasUsed(route.Transport, stored.Route, "")
@@ -142,7 +103,7 @@ func (f *Facts) beforeChange(ctx context.Context, s *Service, sub transport.Subs
 
 // movedTo returns the transport to which a running group has moved, if the service's file lacks it. It
 // runs no statement if the file's broker shows that all is well.
-func (f *Facts) movedTo(ctx context.Context, s *Service, sub transport.Subscription, g *GroupFacts) string {
+func (f *Facts) movedTo(ctx context.Context, s *fleet.Service, sub transport.Subscription, g *GroupFacts) string {
 	a := f.activity(sub)
 	beats := a != nil && a.Reported != nil && a.Reported.Members > 0
 	deserted := g.Members == 0 || g.Members < 0 && (g.Lag != 0 || g.Missing != "" || !beats)
@@ -150,7 +111,7 @@ func (f *Facts) movedTo(ctx context.Context, s *Service, sub transport.Subscript
 	if f.Transports == nil || !deserted || !runs {
 		return ""
 	}
-	stored, err := s.progressOf(ctx, sub)
+	stored, err := progressOf(ctx, s, sub)
 	if err != nil || !stored.Left || slices.Contains(f.Transports(sub.Topic), stored.Transport) {
 		return ""
 	}
@@ -158,14 +119,13 @@ func (f *Facts) movedTo(ctx context.Context, s *Service, sub transport.Subscript
 }
 
 // skippedStep runs a statement only for a topic that has left the default transport.
-func (f *Facts) skippedStep(ctx context.Context, s *Service, sub transport.Subscription) error {
-	r := s.router()
-	if r == nil || f.activity(sub) == nil || slices.Equal(r.Transports(sub.Topic), r.Transports("")) {
+func (f *Facts) skippedStep(ctx context.Context, s *fleet.Service, sub transport.Subscription) error {
+	if f.Transports == nil || f.activity(sub) == nil || slices.Equal(f.Transports(sub.Topic), f.Transports("")) {
 		return nil
 	}
-	in, err := s.progress(ctx)
+	in, err := progress(ctx, s)
 	if err == nil {
-		err = r.Skipped(ctx, in, sub)
+		err = in.Lacks(ctx, s.Broker.Transport(), sub)
 	}
 	if dialect.TroubleOf(err).HidesTable() { // only named transports need the right to this table
 		return nil
@@ -173,16 +133,16 @@ func (f *Facts) skippedStep(ctx context.Context, s *Service, sub transport.Subsc
 	return err
 }
 
-func (s *Service) progressOf(ctx context.Context, sub transport.Subscription) (*swap.Progress, error) {
-	in, err := s.progress(ctx)
+func progressOf(ctx context.Context, s *fleet.Service, sub transport.Subscription) (*swap.Progress, error) {
+	in, err := progress(ctx, s)
 	if err != nil {
 		return nil, err
 	}
 	return in.Read(ctx, sub)
 }
 
-func (s *Service) progress(ctx context.Context) (*swap.Inbox, error) {
-	in, err := s.Inbox(ctx)
+func progress(ctx context.Context, s *fleet.Service) (*swap.Inbox, error) {
+	in, err := s.Inbox.Open(ctx)
 	if err != nil {
 		return nil, err
 	}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/seambus/seambus/inbox"
 	"github.com/seambus/seambus/internal/broker"
+	"github.com/seambus/seambus/internal/fleet"
 	"github.com/seambus/seambus/internal/swap"
 	"github.com/seambus/seambus/transport"
 	"github.com/seambus/seambus/transport/memory"
@@ -60,7 +61,7 @@ func TestAGroupInAChangeIsJudgedOnTheBrokersThatItReads(t *testing.T) {
 			t.Fatal(err)
 		}
 		g := GroupFacts{beforeChange: c.before, Age: c.age}
-		g.count(t.Context(), &Service{Broker: router}, mail, GroupFacts{})
+		g.count(t.Context(), &fleet.Service{Broker: owned(router)}, mail, GroupFacts{})
 		f := Facts{Inbox: []inbox.Activity{{Subscription: inbox.Subscription{Topic: mail.Topic, Group: mail.Group}, Reported: c.heartbeats}}}
 		f.Broker.Groups = map[transport.Subscription]GroupFacts{mail: g}
 		if got := summary(Judge([]Facts{f}, time.Now())); got != c.want {

@@ -58,7 +58,7 @@ type Facts struct {
 	InboxErr          error
 	InboxReadOnly     bool
 	Broker            BrokerFacts
-	Transports        func(topic string) []string // see Router; may be nil
+	Transports        func(topic string) []string // the names of its transports; may be nil
 }
 
 // OutboxFacts are what was read from an outbox.

@@ -18,6 +18,7 @@ import (
 	"github.com/seambus/seambus/inbox"
 	"github.com/seambus/seambus/internal/consume"
 	"github.com/seambus/seambus/internal/db/dialect"
+	"github.com/seambus/seambus/internal/fleet"
 	"github.com/seambus/seambus/internal/store/inboxstore"
 	"github.com/seambus/seambus/internal/testkit/await"
 	"github.com/seambus/seambus/internal/testkit/dialecttest"
@@ -105,8 +106,8 @@ func runMail(t *testing.T, d dialecttest.Database, register func(*bus.Bus, *even
 	go func() { ended <- b.Run(t.Context()) }()
 	t.Cleanup(func() { <-ended })
 	<-b.Ready()
-	w := NewWatcher([]Service{{
-		Declared: []transport.Subscription{mail}, Broker: tr, Inbox: func(context.Context) (*inbox.Inbox, error) { return in, nil },
+	w := NewWatcher([]fleet.Service{{
+		Declared: []transport.Subscription{mail}, Broker: owned(tr), Inbox: fleet.InboxOf(in),
 	}})
 	return w, func(keys ...string) {
 		for _, key := range keys {
@@ -219,7 +220,7 @@ func TestTheErrorsOfEncryptedEventsStayHidden(t *testing.T) {
 		if got := verdictOn(w.Look(t.Context()), "failing"); !strings.Contains(got, "text hidden") || strings.Contains(got, "secret") {
 			t.Errorf("got %q", got)
 		}
-		in, err := w.services[0].Inbox(t.Context())
+		in, err := w.services[0].Inbox.Open(t.Context())
 		must(t, err)
 		if found := dialecttest.Search(t, in.DB(), "secret"); found != nil {
 			t.Errorf("the error is in %v", found)
@@ -240,7 +241,7 @@ func TestARetryThatSucceedsIsNotReported(t *testing.T) {
 		synctest.Wait() // for the report of the start
 		publish("a", "a")
 		await.Virtual(10 * time.Second)
-		in, err := w.services[0].Inbox(t.Context())
+		in, err := w.services[0].Inbox.Open(t.Context())
 		must(t, err)
 		var writes int
 		must(t, in.DB().QueryRowContext(t.Context(), `SELECT sum(revision) FROM seambus_rates`).Scan(&writes))
@@ -266,7 +267,7 @@ func TestFailuresOnTheBrokerAndInTheInboxAreAddedUpOnEachDatabase(t *testing.T) 
 			got = g.Failing
 			return got.Events == 1 && got.Causes[0].Example.Key == "a" && !g.Inbox.LastHandled.IsZero()
 		})
-		in, err := w.services[0].Inbox(t.Context())
+		in, err := w.services[0].Inbox.Open(t.Context())
 		must(t, err)
 		kind, err := dialect.For(in.DB())
 		must(t, err)

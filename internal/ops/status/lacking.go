@@ -9,6 +9,7 @@ import (
 
 	"github.com/seambus/seambus/inbox"
 	"github.com/seambus/seambus/internal/events/fate"
+	"github.com/seambus/seambus/internal/fleet"
 	"github.com/seambus/seambus/internal/store/inboxstore"
 	"github.com/seambus/seambus/internal/store/outboxstore"
 	"github.com/seambus/seambus/internal/store/scan"
@@ -23,7 +24,7 @@ var errLimit = errors.New("too many rows")
 // marks are what a [Watcher] remembers about a group, so that it reads each finished event only once.
 type marks struct {
 	began    int64 // the Stamp of the group's settings
-	outboxes map[*OutboxSource]*mark
+	outboxes map[*fleet.Outbox]*mark
 	seen     map[string]bool // see [fate.Group]
 	first    *fate.Event     // the earliest one that the group has got straight from the broker
 
@@ -94,7 +95,7 @@ func (s *search) leftLately(row *outboxstore.Entry, r inboxstore.Receipt) bool {
 
 func (s *search) begin(ctx context.Context, in *inboxstore.GroupReader, broker string) error {
 	if s.outboxes == nil || s.began != in.Stamp {
-		*s.marks = marks{began: in.Stamp, cleared: s.cleared, outboxes: make(map[*OutboxSource]*mark), seen: make(map[string]bool)}
+		*s.marks = marks{began: in.Stamp, cleared: s.cleared, outboxes: make(map[*fleet.Outbox]*mark), seen: make(map[string]bool)}
 	}
 	past, err := in.PastEnd(ctx)
 	if err != nil {
@@ -209,7 +210,7 @@ func (s *search) read(ctx context.Context, p producer, m *mark, at *page) error 
 		row := &rows[i]
 		events[i] = fate.Event{
 			Type: row.Type, Key: row.Key, Row: row.State.String(), Recorded: row.Recorded, Published: row.Published,
-			Producer: p.service.Name, Broker: p.service.brokerName(),
+			Producer: p.service.Name, Broker: brokerName(p.service),
 		}
 		s.learn(row, events[i], records[row.Identity])
 	}

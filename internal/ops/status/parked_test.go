@@ -17,6 +17,7 @@ import (
 	"github.com/seambus/seambus/inbox"
 	"github.com/seambus/seambus/internal/db/dbpool"
 	"github.com/seambus/seambus/internal/db/dialect"
+	"github.com/seambus/seambus/internal/fleet"
 	"github.com/seambus/seambus/internal/testkit/await"
 	"github.com/seambus/seambus/internal/testkit/dialecttest"
 	"github.com/seambus/seambus/middleware"
@@ -37,7 +38,7 @@ func must(t *testing.T, err error) {
 }
 
 func watchInbox(in *inbox.Inbox) *Watcher {
-	return NewWatcher([]Service{{Inbox: func(context.Context) (*inbox.Inbox, error) { return in, nil }}})
+	return NewWatcher([]fleet.Service{{Inbox: fleet.InboxOf(in)}})
 }
 
 func TestNoProgressInTheInboxIsCriticalUnlessEventsWaitOnPurpose(t *testing.T) {

@@ -8,13 +8,14 @@ import (
 
 	"github.com/seambus/seambus/internal/broker"
 	"github.com/seambus/seambus/internal/db/dialect"
+	"github.com/seambus/seambus/internal/fleet"
 	"github.com/seambus/seambus/internal/store/inboxstore"
 	"github.com/seambus/seambus/internal/store/outboxstore"
 	"github.com/seambus/seambus/outbox"
 	"github.com/seambus/seambus/transport"
 )
 
-func (f *OutboxFacts) read(ctx context.Context, source OutboxSource) error {
+func (f *OutboxFacts) read(ctx context.Context, source *fleet.Outbox) error {
 	op, err := source.Open(ctx)
 	if err != nil {
 		return err
@@ -52,9 +53,9 @@ func (f *OutboxFacts) readSchedules(ctx context.Context, op *outbox.Operator) (e
 	return err
 }
 
-func (f *Facts) readInbox(ctx context.Context, s *Service) error {
+func (f *Facts) readInbox(ctx context.Context, s *fleet.Service) error {
 	f.Inbox, f.Parked, f.Failing = nil, nil, nil
-	in, err := s.Inbox(ctx)
+	in, err := s.Inbox.Open(ctx)
 	if err == nil {
 		f.Inbox, err = in.Activities(ctx)
 	}
@@ -73,7 +74,7 @@ const unpublishedRows = 10_000
 
 // unpublished returns the state of a stopped group whose broker was in its service's process. Such a
 // service marks a row as published only after its groups have finished it.
-func unpublished(ctx context.Context, s *Service, topic string) transport.GroupState {
+func unpublished(ctx context.Context, s *fleet.Service, topic string) transport.GroupState {
 	state := transport.GroupState{Members: -1}
 	for _, source := range s.Outboxes {
 		op, err := source.Open(ctx)
@@ -97,23 +98,20 @@ func unpublished(ctx context.Context, s *Service, topic string) transport.GroupS
 }
 
 // askBroker asks about all groups of a service at once. f.Broker has the previous answers.
-func askBroker(ctx context.Context, s *Service, f *Facts) BrokerFacts {
-	broker := s.Broker
+func askBroker(ctx context.Context, s *fleet.Service, f *Facts) BrokerFacts {
 	b := BrokerFacts{Groups: make(map[transport.Subscription]GroupFacts)}
-	if broker == nil {
+	if s.Broker == nil {
 		return b
 	}
 	ctx, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
+	listed, err := s.Broker.Groups(ctx)
+	if b.Err = err; err != nil {
+		return b
+	}
 	subs := f.subscriptions()
-	if c, ok := broker.(Connector); ok {
-		var listed []transport.Subscription
-		if listed, b.Err = c.Connect(ctx); b.Err != nil {
-			return b
-		}
-		for _, sub := range listed {
-			subs[sub] = true
-		}
+	for _, sub := range listed {
+		subs[sub] = true
 	}
 	var mu sync.Mutex
 	var wg sync.WaitGroup
@@ -124,7 +122,7 @@ func askBroker(ctx context.Context, s *Service, f *Facts) BrokerFacts {
 		wg.Go(func() {
 			g := GroupFacts{beforeChange: f.beforeChange(ctx, s, sub)}
 			g.count(ctx, s, sub, f.Broker.Groups[sub])
-			g.Missing, g.MissingErr = findMissing(ctx, broker, sub)
+			g.Missing, g.MissingErr = s.Broker.Transport().FindMissing(ctx, sub.Topic, sub.Group)
 			g.Unprepared = g.Missing != "" && f.changes(sub.Topic) && (g.beforeChange || f.InboxErr == nil && f.activity(sub) == nil)
 			g.Skipped = f.skippedStep(ctx, s, sub)
 			g.MovedTo = f.movedTo(ctx, s, sub, &g)
@@ -138,9 +136,9 @@ func askBroker(ctx context.Context, s *Service, f *Facts) BrokerFacts {
 }
 
 // count asks the broker for the group's state. before is its previous answer.
-func (g *GroupFacts) count(ctx context.Context, s *Service, sub transport.Subscription, before GroupFacts) {
+func (g *GroupFacts) count(ctx context.Context, s *fleet.Service, sub transport.Subscription, before GroupFacts) {
 	g.Asked = time.Now()
-	switch each, err := s.inspectEach(ctx, sub); {
+	switch each, err := s.Broker.InspectEach(ctx, sub); {
 	case err != nil:
 		g.GroupState, g.Err = unknownState, err
 	case len(each) == 1:
@@ -152,12 +150,15 @@ func (g *GroupFacts) count(ctx context.Context, s *Service, sub transport.Subscr
 	g.follow(&before)
 }
 
-func findMissing(ctx context.Context, from transport.Inspector, sub transport.Subscription) (string, error) {
-	switch b := from.(type) {
-	case transport.Finder:
-		return b.FindMissing(ctx, sub.Topic, sub.Group)
-	case transport.Transport:
-		return broker.Of(b).FindMissing(ctx, sub.Topic, sub.Group)
+// opaque reports whether the service's broker keeps the messages of a topic, but does not show them.
+func opaque(s *fleet.Service, topic string) bool {
+	t := s.Broker.Transport().For(topic)
+	return !t.Can(broker.Peek) && t.Capabilities().Durable
+}
+
+func brokerName(s *fleet.Service) string {
+	if s.Broker == nil {
+		return ""
 	}
-	return "", nil
+	return s.Broker.Name
 }

@@ -24,6 +24,7 @@ import (
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/inbox"
 	"github.com/seambus/seambus/internal/db/dialect"
+	"github.com/seambus/seambus/internal/fleet"
 	"github.com/seambus/seambus/internal/testkit/await"
 	"github.com/seambus/seambus/internal/testkit/dialecttest"
 	"github.com/seambus/seambus/internal/testkit/testlevel"
@@ -211,7 +212,7 @@ func startService(t *testing.T, d dialecttest.Database, processes int, place str
 	var err error
 	s.inbox, err = inbox.New(d.Open(t))
 	must(t, err)
-	s.watcher = NewWatcher([]Service{{Broker: broker, Inbox: func(context.Context) (*inbox.Inbox, error) { return s.inbox, nil }}})
+	s.watcher = NewWatcher([]fleet.Service{{Broker: owned(broker), Inbox: fleet.InboxOf(s.inbox)}})
 	return s
 }
 

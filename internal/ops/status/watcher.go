@@ -6,10 +6,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/seambus/seambus/inbox"
-	"github.com/seambus/seambus/internal/broker"
-	"github.com/seambus/seambus/outbox"
-	"github.com/seambus/seambus/transport"
+	"github.com/seambus/seambus/internal/fleet"
 )
 
 const (
@@ -19,88 +16,10 @@ const (
 	patience = 20 * time.Second
 )
 
-// Service says where the facts about a program are. Functions return its tables, because a database
-// may be down at first.
-type Service struct {
-	Name              string
-	Declared, Retired []transport.Subscription
-	Outboxes          []OutboxSource
-	Inbox             func(context.Context) (*inbox.Inbox, error) // may be nil
-	Broker            transport.Inspector                         // may be nil
-}
-
-// OutboxSource is an outbox of a [Service].
-type OutboxSource struct {
-	Name string
-	Open func(context.Context) (*outbox.Operator, error)
-}
-
-// Connector may be implemented by a service's broker. Each reading calls Connect before Inspect.
-type Connector interface {
-	// Connect checks the connection, and returns the subscriptions that the broker can list.
-	Connect(ctx context.Context) ([]transport.Subscription, error)
-}
-
-// Named may be implemented by a service's broker.
-type Named interface {
-	// Name tells the broker from those of other services, as in package verify. It may be empty.
-	Name() string
-}
-
-func (s *Service) brokerName() string {
-	if b, ok := s.Broker.(Named); ok {
-		return b.Name()
-	}
-	return ""
-}
-
-// Hider may be implemented by a service's broker that is not a [transport.Transport].
-type Hider interface {
-	// Opaque returns the result of [Opaque] for the broker's transport.
-	Opaque(topic string) bool
-}
-
-// Opaque reports whether t keeps the messages of a topic, but does not show them.
-func Opaque(t transport.Transport, topic string) bool {
-	of := broker.Of(t).For(topic)
-	return !of.Can(broker.Peek) && of.Capabilities().Durable
-}
-
-func (s *Service) opaque(topic string) bool {
-	switch b := s.Broker.(type) {
-	case Hider:
-		return b.Opaque(topic)
-	case transport.Transport:
-		return Opaque(b, topic)
-	}
-	return false
-}
-
-// Delayer may be implemented by a service's broker that is not a [transport.Transport].
-type Delayer interface {
-	// LagDelay returns the result of [LagDelay] for the broker's transport.
-	LagDelay(topic string) time.Duration
-}
-
-// LagDelay returns how old the lag may be that t tells for a topic.
-func LagDelay(t transport.Transport, topic string) time.Duration {
-	return broker.Of(t).For(topic).Capabilities().LagDelay
-}
-
-func (s *Service) lagDelay(topic string) time.Duration {
-	switch b := s.Broker.(type) {
-	case Delayer:
-		return b.LagDelay(topic)
-	case transport.Transport:
-		return LagDelay(b, topic)
-	}
-	return 0
-}
-
 // Watcher reads facts, and remembers the last hour. Only one goroutine may call Look or Run. The other
 // methods are safe for concurrent use.
 type Watcher struct {
-	services []Service
+	services []fleet.Service
 	comparer Comparer // may be nil
 	// Only Look uses these two fields.
 	marks    map[groupOf]*marks
@@ -116,7 +35,7 @@ type Watcher struct {
 }
 
 // NewWatcher returns a Watcher that has read nothing yet.
-func NewWatcher(services []Service) *Watcher {
+func NewWatcher(services []fleet.Service) *Watcher {
 	w := &Watcher{services: services, marks: make(map[groupOf]*marks), mostRows: mostRows, history: make(history)}
 	for i := range services {
 		s := &services[i]
@@ -124,8 +43,8 @@ func NewWatcher(services []Service) *Watcher {
 			Service: s.Name, Declared: s.Declared, Retired: s.Retired, Outboxes: make([]OutboxFacts, len(s.Outboxes)), Broker: BrokerFacts{Pending: s.Broker != nil},
 			HasInbox: s.Inbox != nil,
 		})
-		if r := s.router(); r != nil {
-			w.facts[i].Transports = r.Transports
+		if s.Broker != nil && s.Routes != nil {
+			w.facts[i].Transports = func(topic string) []string { return s.Route(topic).Names() }
 		}
 	}
 	return w
@@ -202,7 +121,7 @@ func (w *Watcher) readTables(ctx context.Context, failedToo bool) []Facts {
 		f.Outboxes = slices.Clone(f.Outboxes)
 		for j, source := range s.Outboxes {
 			if box := &f.Outboxes[j]; box.Err == nil || failedToo {
-				*box = OutboxFacts{Name: source.Name, Topics: slices.Clone(box.Topics)}
+				*box = OutboxFacts{Name: source.At.Name, Topics: slices.Clone(box.Topics)}
 				wg.Go(func() { box.Err = box.read(ctx, source) })
 			}
 		}

@@ -13,7 +13,9 @@ import (
 
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/inbox"
+	"github.com/seambus/seambus/internal/broker"
 	"github.com/seambus/seambus/internal/db/dialect"
+	"github.com/seambus/seambus/internal/fleet"
 	"github.com/seambus/seambus/internal/private"
 	"github.com/seambus/seambus/internal/testkit/await"
 	"github.com/seambus/seambus/internal/testkit/dialecttest"
@@ -23,6 +25,8 @@ import (
 
 // countOnly is a broker that knows as little as SQS.
 type countOnly struct {
+	transport.Transport
+
 	lag  int64
 	next []int64 // the answers before lag
 	hang chan struct{}
@@ -30,9 +34,14 @@ type countOnly struct {
 	delay time.Duration // how old lag may be
 }
 
-func (c *countOnly) LagDelay(string) time.Duration { return c.delay }
+func (c *countOnly) Capabilities() transport.Capabilities {
+	return transport.Capabilities{Durable: true, LagDelay: c.delay}
+}
 
-func (*countOnly) Opaque(string) bool { return true }
+// owned returns the broker that a program has given to its console.
+func owned(i transport.Inspector) *fleet.Broker {
+	return fleet.Service{}.WithBroker(broker.OfInspector(i)).Broker
+}
 
 func (c *countOnly) Inspect(context.Context, string, string) (transport.GroupState, error) {
 	if c.hang != nil {
@@ -65,7 +74,7 @@ func TestAFailedSearchForDeletedPartsIsAWarning(t *testing.T) {
 		errors.New("access denied"): "warning unchecked {0 0s 1}",
 	} {
 		f := Facts{Declared: []transport.Subscription{mail}}
-		f.Broker = askBroker(t.Context(), &Service{Broker: unsearchable{err}}, &f)
+		f.Broker = askBroker(t.Context(), &fleet.Service{Broker: owned(unsearchable{err})}, &f)
 		r := Judge([]Facts{f}, time.Now())
 		if got := summary(r); got != want {
 			t.Errorf("%v: got %q, want %q", err, got, want)
@@ -79,7 +88,7 @@ func TestALagThatNeverFallsIsCriticalWithinFourMinutes(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		broker := new(countOnly)
-		w := NewWatcher([]Service{{Declared: []transport.Subscription{mail}, Broker: broker}})
+		w := NewWatcher([]fleet.Service{{Declared: []transport.Subscription{mail}, Broker: owned(broker)}})
 		for range 14 {
 			broker.lag++
 			await.Virtual(Every)
@@ -113,7 +122,7 @@ func TestEventsThatWaitInTheInboxCountAsLag(t *testing.T) {
 		if parked, err := in.Delay(msg, time.Hour); !parked {
 			t.Fatal(err)
 		}
-		w := NewWatcher([]Service{{Inbox: func(context.Context) (*inbox.Inbox, error) { return in, nil }}})
+		w := NewWatcher([]fleet.Service{{Inbox: fleet.InboxOf(in)}})
 		after := func(d time.Duration, want string) {
 			t.Helper()
 			await.Virtual(d)
@@ -138,7 +147,7 @@ func TestOldAnswersDoNotCountWhileAReadingHangs(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		broker := new(countOnly)
-		w := NewWatcher([]Service{{Declared: []transport.Subscription{mail}, Broker: broker}})
+		w := NewWatcher([]fleet.Service{{Declared: []transport.Subscription{mail}, Broker: owned(broker)}})
 		w.Look(t.Context())
 		broker.hang = make(chan struct{})
 		defer close(broker.hang)

@@ -75,7 +75,7 @@ func (f *facts) judge() Topic {
 func (f *facts) target() broker.Route {
 	var all []broker.Route
 	for i := range f.services {
-		all = append(all, f.services[i].route(f.topic))
+		all = append(all, f.services[i].Route(f.topic))
 	}
 	for i := range f.plans {
 		all = append(all, f.plans[i].Route)
@@ -84,7 +84,7 @@ func (f *facts) target() broker.Route {
 		return all[i]
 	}
 	if len(f.plans) > 0 {
-		return f.plans[0].service.route(f.topic)
+		return f.plans[0].service.Route(f.topic)
 	}
 	return all[0]
 }
@@ -105,7 +105,7 @@ func (p *plan) judge(target broker.Route) (state, text string) {
 }
 
 func (f *facts) judgeGroup(g *group, target broker.Route) (state, text string) {
-	p, configured := g.progress, g.service.route(f.topic)
+	p, configured := g.progress, g.service.Route(f.topic)
 	switch {
 	case !configured.Uses(target.Transport) && p != nil:
 		return Waiting, fmt.Sprintf("is configured for %s: %s", configured, deploy(configured.Transport, target.Transport))
@@ -114,7 +114,7 @@ func (f *facts) judgeGroup(g *group, target broker.Route) (state, text string) {
 	case p == nil:
 		return Unknown, "has no inbox, so nothing records what it has handled"
 	}
-	if reads := cmp.Or(p.Route, g.service.route("")); !reads.Uses(target.Transport) {
+	if reads := cmp.Or(p.Route, g.service.Route("")); !reads.Uses(target.Transport) {
 		text = fmt.Sprintf("has run only with %s: %s", reads, deploy(reads.Transport, target.Transport))
 		if target.From == "" {
 			text += swap.AfterRestore

@@ -8,6 +8,7 @@ import (
 
 	"github.com/seambus/seambus/internal/broker"
 	"github.com/seambus/seambus/internal/db/dialect"
+	"github.com/seambus/seambus/internal/fleet"
 	"github.com/seambus/seambus/internal/store/inboxstore"
 	"github.com/seambus/seambus/internal/swap"
 	"github.com/seambus/seambus/internal/testkit/await"
@@ -18,7 +19,7 @@ import (
 // passed returns the facts of a change whose only group has passed its gate.
 func passed() *facts {
 	both, change := broker.Route{Transport: "b", From: "a"}, swap.Change{From: "a", To: "b", Began: 2, Follows: true}
-	services := []Service{{Routes: map[string]broker.Route{"": {Transport: "a"}, "orders": both}}}
+	services := []fleet.Service{{Routes: map[string]broker.Route{"": {Transport: "a"}, "orders": both}}}
 	return &facts{
 		topic: "orders", services: services, plans: []plan{{swap.Plan{Route: both, Change: change}, &services[0]}},
 		groups: []*group{{
@@ -83,7 +84,7 @@ func TestOnlyWhatWasSeenToBeFinishedIsReady(t *testing.T) {
 func TestRecordOpensTheGateOfAGroupThatWasDeployedLater(t *testing.T) {
 	t.Parallel()
 	f, db := passed(), dialecttest.SQLite(t).Migrated(t, dialect.SetInbox)
-	f.services[0].Inbox, f.options.Record = db, true
+	f.services[0].Inbox, f.options.Record = &fleet.Inbox{At: fleet.Tables{DB: db}}, true
 	f.plans[0].Change.Began = time.Now().Add(-2 * time.Hour).UnixMicro()
 	g := f.groups[0]
 	g.Topic, g.Group.Group = "orders", "billing"

@@ -14,24 +14,15 @@ import (
 
 	"github.com/ThreeDotsLabs/watermill/message"
 
-	"github.com/seambus/seambus/internal/broker"
 	"github.com/seambus/seambus/internal/db/dbpool"
 	"github.com/seambus/seambus/internal/db/dialect"
+	"github.com/seambus/seambus/internal/fleet"
 	"github.com/seambus/seambus/internal/store/inboxstore"
 	"github.com/seambus/seambus/internal/store/outboxstore"
 	"github.com/seambus/seambus/internal/swap"
 	"github.com/seambus/seambus/transport"
 	"github.com/seambus/seambus/verify"
 )
-
-// Service is a service with the routes of its configuration.
-type Service struct {
-	verify.Service
-	// Routes has the routes by topic. The empty name stands for all other topics.
-	Routes map[string]broker.Route
-}
-
-func (s *Service) route(topic string) broker.Route { return cmp.Or(s.Routes[topic], s.Routes[""]) }
 
 // Options are those of `seambus swap status`.
 type Options struct {
@@ -44,20 +35,20 @@ type Options struct {
 
 // producer is an outbox.
 type producer struct {
-	service *Service
+	service *fleet.Service
 	tables  outboxstore.Routes
 	plans   map[string]swap.Plan
 }
 
 // Read judges each topic that has a route in a configuration or in an outbox.
-func Read(ctx context.Context, services []Service, o Options) ([]Topic, error) {
+func Read(ctx context.Context, services []fleet.Service, o Options) ([]Topic, error) {
 	var producers []producer
 	var names []string
 	for i := range services {
 		s := &services[i]
 		names = slices.AppendSeq(names, maps.Keys(s.Routes))
 		for _, box := range s.Outboxes {
-			p, err := readProducer(ctx, s, box)
+			p, err := readProducer(ctx, s, &box.At)
 			if err != nil {
 				return nil, fmt.Errorf("an outbox of %s cannot be read: %w", s.Name, err)
 			}
@@ -82,7 +73,7 @@ func Read(ctx context.Context, services []Service, o Options) ([]Topic, error) {
 	return topics, nil
 }
 
-func readProducer(ctx context.Context, s *Service, box verify.Outbox) (p producer, err error) {
+func readProducer(ctx context.Context, s *fleet.Service, box *fleet.Tables) (p producer, err error) {
 	d, err := dialect.For(box.DB)
 	if err != nil {
 		return p, err
@@ -95,7 +86,7 @@ func readProducer(ctx context.Context, s *Service, box verify.Outbox) (p produce
 // facts is what was read about one topic.
 type facts struct {
 	topic    string
-	services []Service
+	services []fleet.Service
 	options  Options
 
 	quiet  bool // no outbox has an event of the topic
@@ -107,13 +98,13 @@ type facts struct {
 // plan is the plan of an outbox that may publish the topic.
 type plan struct {
 	swap.Plan
-	service *Service
+	service *fleet.Service
 }
 
 // group is a group of the topic. Without an inbox, progress is nil.
 type group struct {
 	verify.Group
-	service  *Service
+	service  *fleet.Service
 	progress *swap.Progress
 }
 
@@ -138,7 +129,7 @@ func (f *facts) read(ctx context.Context, producers []producer) error {
 		if err != nil {
 			return fmt.Errorf("an outbox of %s cannot be read: %w", p.service.Name, err)
 		}
-		stored.Transport = cmp.Or(stored.Transport, p.service.route("").Transport)
+		stored.Transport = cmp.Or(stored.Transport, p.service.Route("").Transport)
 		switch _, configured := p.service.Routes[f.topic]; {
 		case has || stored.Change.Follows:
 			f.plans = append(f.plans, plan{stored, p.service})
@@ -183,7 +174,7 @@ func (f *facts) trustGates(ctx context.Context, g *group, until time.Time) error
 	if g.finished() || !gatesOpen {
 		return nil
 	}
-	in, err := inboxstore.OpenSettings(ctx, g.service.Inbox)
+	in, err := inboxstore.OpenSettings(ctx, g.service.InboxDB())
 	if err != nil {
 		return err
 	}
@@ -211,7 +202,7 @@ func (f *facts) trustGates(ctx context.Context, g *group, until time.Time) error
 func (f *facts) horizon(ctx context.Context) (time.Time, error) {
 	var latest int64
 	for i := range f.services {
-		entered, err := enteredAt(ctx, f.services[i].Inbox, f.topic)
+		entered, err := enteredAt(ctx, f.services[i].InboxDB(), f.topic)
 		if err != nil {
 			return time.Time{}, fmt.Errorf("the inbox of %s cannot be used: %w", f.services[i].Name, err)
 		}
@@ -275,8 +266,8 @@ var catchUp = []time.Duration{0, 500 * time.Millisecond, 2 * time.Second}
 func (f *facts) compare(ctx context.Context, since, until time.Time, names ...string) (groups []*group, doubts []string, _ error) {
 	var services []verify.Service
 	for i := range f.services {
-		s := f.services[i].Service
-		s.Transport, s.Broker = emptyBroker{}, ""
+		s := f.services[i].ForVerify()
+		s.Transport = emptyBroker{}
 		services = append(services, s)
 	}
 	for _, wait := range catchUp {
@@ -313,11 +304,11 @@ func (f *facts) readProgress(ctx context.Context, g *group, until time.Time) err
 	if g.service.Inbox == nil {
 		return nil
 	}
-	d, err := dialect.For(g.service.Inbox)
+	d, err := dialect.For(g.service.InboxDB())
 	if err != nil {
 		return err
 	}
-	in := swap.NewInbox(inboxstore.NewRoutes(g.service.Inbox, d))
+	in := swap.NewInbox(inboxstore.NewRoutes(g.service.InboxDB(), d))
 	if !f.options.Record || !g.finished() || len(f.doubts) > 0 {
 		g.progress, err = in.Read(ctx, g.subscription())
 		return err

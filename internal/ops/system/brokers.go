@@ -44,7 +44,7 @@ func (c *collector) openBroker(ctx context.Context, b *askedBroker) (err error) 
 		return err
 	}
 	var db *sql.DB
-	if b.id, db, err = c.tables(ctx, *b.Tables); err != nil || b.Groups == nil {
+	if b.id, db, err = c.tables(ctx, b.Tables); err != nil || b.Groups == nil {
 		return err
 	}
 	if b.noTables = db == nil; b.noTables {

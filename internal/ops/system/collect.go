@@ -13,6 +13,7 @@ import (
 	"github.com/seambus/seambus/inbox"
 	"github.com/seambus/seambus/internal/db/dbschema"
 	"github.com/seambus/seambus/internal/db/dialect"
+	"github.com/seambus/seambus/internal/fleet"
 	"github.com/seambus/seambus/internal/flow/together"
 	"github.com/seambus/seambus/internal/store/inboxstore"
 	"github.com/seambus/seambus/internal/store/outboxstore"
@@ -109,9 +110,9 @@ func (c *collector) read(ctx context.Context) {
 		}
 	}
 	for _, box := range c.source.Outboxes {
-		id, topics, err := c.topics(ctx, box.Tables)
-		c.failed("outboxes."+box.Name, err)
-		found := Outbox{ID: cmp.Or(id, c.File+" "+box.Name), Relays: box.Relays}
+		id, topics, err := c.topics(ctx, &box.At)
+		c.failed("outboxes."+box.At.Name, err)
+		found := Outbox{ID: cmp.Or(id, c.File+" "+box.At.Name), Relays: box.Relays}
 		for _, t := range topics {
 			found.Topics = append(found.Topics, t.Name)
 		}
@@ -149,7 +150,7 @@ func (c *collector) database(ctx context.Context, name string) *askedDatabase {
 
 // tables identifies a set of tables, also if it was not created yet. The id is empty if it is unknown. The
 // handle is nil unless the tables can be read.
-func (c *collector) tables(ctx context.Context, at Tables) (id string, _ *sql.DB, _ error) {
+func (c *collector) tables(ctx context.Context, at *fleet.Tables) (id string, _ *sql.DB, _ error) {
 	d := c.database(ctx, at.Database)
 	if d.err != nil {
 		return "", nil, d.err
@@ -174,7 +175,7 @@ func (c *collector) tables(ctx context.Context, at Tables) (id string, _ *sql.DB
 }
 
 // topics returns the id of an outbox, and the topics of its latest rows.
-func (c *collector) topics(ctx context.Context, at Tables) (string, []outboxstore.Topic, error) {
+func (c *collector) topics(ctx context.Context, at *fleet.Tables) (string, []outboxstore.Topic, error) {
 	id, db, err := c.tables(ctx, at)
 	if db == nil {
 		return id, nil, err
@@ -201,7 +202,7 @@ func (c *collector) readSubscriptions(ctx context.Context) (err error) {
 
 // readInbox adds the subscriptions that the inbox knows. It marks those as starved of which it has no event.
 func (c *collector) readInbox(ctx context.Context) error {
-	id, db, err := c.tables(ctx, *c.source.Inbox)
+	id, db, err := c.tables(ctx, &c.source.Inbox.At)
 	c.Inbox, c.InboxUnknown = id, id == ""
 	if err != nil {
 		return err
@@ -232,7 +233,7 @@ func (c *collector) readInbox(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	summaries := inboxstore.NewSummaries(db, c.database(ctx, c.source.Inbox.Database).dialect)
+	summaries := inboxstore.NewSummaries(db, c.database(ctx, c.source.Inbox.At.Database).dialect)
 	for i := range c.Subscriptions {
 		sub := &c.Subscriptions[i]
 		a, stored := activities[sub.Subscription], inboxstore.Subscription{Topic: sub.Topic, Group: sub.Group}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/seambus/seambus/internal/broker"
 	"github.com/seambus/seambus/internal/db/dbpool"
+	"github.com/seambus/seambus/internal/fleet"
 	"github.com/seambus/seambus/internal/flow/together"
 	"github.com/seambus/seambus/internal/safetext/errtext"
 	"github.com/seambus/seambus/internal/store/inboxstore"
@@ -77,27 +78,27 @@ func (c *collector) uses(ctx context.Context, topics []string) (all []use) {
 	for _, sub := range c.Subscriptions {
 		if sub.Known {
 			all = append(all, use{Subscription: sub.Subscription, inMemory: sub.InMemory, stored: func() (broker.Route, error) {
-				d := c.database(ctx, c.source.Inbox.Database)
+				d := c.database(ctx, c.source.Inbox.At.Database)
 				progress, err := swap.NewInbox(inboxstore.NewRoutes(d.DB, d.dialect)).Read(ctx, sub.Subscription)
 				return progress.Route, err
 			}})
 		}
 	}
 	for _, box := range c.source.Outboxes {
-		_, db, err := c.tables(ctx, box.Tables)
-		c.failed("outboxes."+box.Name, err)
+		_, db, err := c.tables(ctx, &box.At)
+		c.failed("outboxes."+box.At.Name, err)
 		if db == nil {
 			continue
 		}
-		store, err := outboxstore.Open(ctx, db, box.Prefix, outboxstore.Patience)
-		if c.failed("outboxes."+box.Name, err) {
+		store, err := outboxstore.Open(ctx, db, box.At.Prefix, outboxstore.Patience)
+		if c.failed("outboxes."+box.At.Name, err) {
 			continue
 		}
 		for _, topic := range topics {
 			published := func() (bool, error) { return store.Topics.HasPublished(ctx, topic) }
 			all = append(all, use{Subscription: transport.Subscription{Topic: topic}, published: published, stored: func() (broker.Route, error) {
-				d := c.database(ctx, box.Database)
-				plans, err := outboxstore.Routes{SQL: dbpool.NewRunner(d.DB, d.dialect, box.Prefix), In: d.DB}.Plans(ctx)
+				d := c.database(ctx, box.At.Database)
+				plans, err := outboxstore.Routes{SQL: dbpool.NewRunner(d.DB, d.dialect, box.At.Prefix), In: d.DB}.Plans(ctx)
 				return plans[topic].Route, err
 			}})
 		}
@@ -158,7 +159,7 @@ func (c *collector) lacks(ctx context.Context, b *askedBroker, sub transport.Sub
 }
 
 // logLacks reports whether the transport sql lacks a topic. Its groups do not tell, because a topic may have none.
-func (c *collector) logLacks(ctx context.Context, log *Tables, topic string) (lacks bool, err error) {
+func (c *collector) logLacks(ctx context.Context, log *fleet.Tables, topic string) (lacks bool, err error) {
 	const noPartitions = `SELECT count(*) = 0 FROM seambus_log_partitions WHERE topic = $1`
 	d := c.database(ctx, log.Database)
 	err = dbpool.NewRunner(d.DB, d.dialect, log.Prefix).Row(ctx, d.DB, noPartitions, topic).Scan(&lacks)

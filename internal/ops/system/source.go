@@ -6,7 +6,7 @@ import (
 	"errors"
 	"time"
 
-	"github.com/seambus/seambus/internal/broker"
+	"github.com/seambus/seambus/internal/fleet"
 	"github.com/seambus/seambus/transport"
 )
 
@@ -16,36 +16,20 @@ const Timeout = 20 * time.Second
 // ErrNoFile is the error for a missing SQLite file with a relative path. Its service may run elsewhere.
 var ErrNoFile = errors.New("does not exist in this directory")
 
-// Source says where the facts about a service are. The command makes it from a file, and the console from
-// the handles that a program has given to it.
+// Source is a service with connections that only one collection uses. The command opens them from a file,
+// and the console takes the handles that a program has given to it.
 type Source struct {
-	// Name and File are those of the [Service].
-	Name, File string
+	fleet.Service
+
+	File string
 	// Err says why the other fields are not set.
 	Err error
-
-	Declared, Retired []transport.Subscription
-	Inbox             *Tables // may be nil
-	Outboxes          []OutboxSource
 	// Topics are those that the service names outside its subscriptions.
 	Topics []string
 
-	// Route returns the transports of a topic. The empty name stands for the default.
-	Route func(topic string) broker.Route
 	// Databases and Brokers open each part by its name. A collection calls each function at most once.
 	Databases map[string]func(context.Context) (Database, error)
 	Brokers   map[string]func(context.Context) (Broker, error)
-}
-
-// Tables are a set of tables in a database of a [Source].
-type Tables struct{ Database, Set, Prefix string }
-
-// OutboxSource is an outbox of a [Source].
-type OutboxSource struct {
-	Tables
-
-	Name   string
-	Relays bool
 }
 
 // Database is an opened database.
@@ -66,7 +50,7 @@ type Broker struct {
 
 	Transport transport.Transport
 	// Tables hold the messages. Their Set is empty if they are not those of Seambus.
-	Tables *Tables
+	Tables *fleet.Tables
 	// Process identifies a broker in memory.
 	Process string
 

@@ -8,6 +8,7 @@ import (
 
 	"github.com/seambus/seambus/inbox"
 	"github.com/seambus/seambus/internal/events/fate"
+	"github.com/seambus/seambus/internal/fleet"
 	"github.com/seambus/seambus/internal/store/inboxstore"
 	"github.com/seambus/seambus/transport"
 )
@@ -42,12 +43,12 @@ func (s *search) answer(ctx context.Context, e *Event) error {
 		if in == nil {
 			continue
 		}
-		known, err := once(s.groups, in, func() (*inboxstore.Reader, error) { return in.Inspect(ctx) })
+		known, err := once(s.groups, in.Inbox, func() (*inboxstore.Reader, error) { return in.Inspect(ctx) })
 		if err != nil {
 			return err
 		}
 		for at := range e.records {
-			if at.in == in {
+			if at.in == in.Inbox {
 				known.Of(e.Topic, at.group)
 			}
 		}
@@ -64,9 +65,9 @@ func (s *search) answer(ctx context.Context, e *Event) error {
 	return nil
 }
 
-func (s *search) answerFor(ctx context.Context, e *Event, service *Service, g *inboxstore.GroupReader) error {
-	sub, record := transport.Subscription{Topic: g.Topic, Group: g.Group}, e.records[groupIn{service.Inbox, g.Group}]
-	pause, err := s.pause(ctx, service.Inbox, g.Topic, g.Group)
+func (s *search) answerFor(ctx context.Context, e *Event, service *fleet.Service, g *inboxstore.GroupReader) error {
+	sub, record := transport.Subscription{Topic: g.Topic, Group: g.Group}, e.records[groupIn{service.Inbox.Inbox, g.Group}]
+	pause, err := s.pause(ctx, service.Inbox.Inbox, g.Topic, g.Group)
 	if err == nil && record == "" && g.Facts.Forgotten == nil {
 		g.Facts.Forgotten, err = g.Forgotten(ctx)
 	}
@@ -78,7 +79,7 @@ func (s *search) answerFor(ctx context.Context, e *Event, service *Service, g *i
 	}
 	g.Facts.Retention = cmp.Or(g.Facts.Retention, service.Inbox.Retention())
 	g.Facts.Unlearned = true // learning would read the whole outbox
-	g.Facts.Retired = slices.ContainsFunc(s.services, func(of Service) bool { return slices.Contains(of.Retired, sub) })
+	g.Facts.Retired = slices.ContainsFunc(s.services, func(of fleet.Service) bool { return slices.Contains(of.Retired, sub) })
 	a, err := e.judge(ctx, g, fate.Facts{Event: e.facts, Group: &g.Facts, Record: record, Now: time.Now()})
 	if err != nil {
 		return err

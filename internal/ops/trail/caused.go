@@ -85,7 +85,7 @@ func (s *search) caused(ctx context.Context, events []*Event) (found []*Event, e
 		for _, w := range s.windowsOf(events, service.Name) {
 			for _, box := range service.Outboxes {
 				for _, state := range []string{"", outbox.StateScheduled} {
-					some, err := s.rowsCausedBy(ctx, rowsOf{service.Name, box, state}, w, ids)
+					some, err := s.rowsCausedBy(ctx, rowsOf{service.Name, box.Operator, state}, w, ids)
 					if err != nil {
 						return nil, err
 					}

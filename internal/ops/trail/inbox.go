@@ -11,6 +11,7 @@ import (
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/inbox"
 	"github.com/seambus/seambus/internal/events/fate"
+	"github.com/seambus/seambus/internal/fleet"
 	"github.com/seambus/seambus/internal/store/inboxstore"
 )
 
@@ -205,7 +206,7 @@ func paused(p *inbox.Pause) string {
 }
 
 // Kept describes how long outboxes and inboxes keep their records.
-func Kept(services []Service) string {
+func Kept(services []fleet.Service) string {
 	var all []string
 	for _, service := range services {
 		name := strings.TrimLeft(service.Name+" ", " ")

@@ -37,13 +37,13 @@ func (s *search) idsOfKey(ctx context.Context, key, topic string) ([]string, err
 	var tables []*table
 	for _, service := range s.services {
 		for _, box := range service.Outboxes {
-			tables = append(tables, recordedIn(rowsOf{service.Name, box, ""}), recordedIn(rowsOf{service.Name, box, outbox.StateScheduled}))
+			tables = append(tables, recordedIn(rowsOf{service.Name, box.Operator, ""}), recordedIn(rowsOf{service.Name, box.Operator, outbox.StateScheduled}))
 		}
 		if service.Inbox == nil {
 			continue
 		}
-		tables = append(tables, handledIn(service.Name, service.Inbox))
-		parked, err := Parked(ctx, service.Inbox, inbox.Filter{Key: key, Topic: topic, Limit: MaxEvents, NoPayload: true})
+		tables = append(tables, handledIn(service.Name, service.Inbox.Inbox))
+		parked, err := Parked(ctx, service.Inbox.Inbox, inbox.Filter{Key: key, Topic: topic, Limit: MaxEvents, NoPayload: true})
 		if err != nil {
 			return nil, err
 		}

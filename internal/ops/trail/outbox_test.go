@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/seambus/seambus/internal/db/dialect"
+	"github.com/seambus/seambus/internal/fleet"
 	"github.com/seambus/seambus/internal/testkit/await"
 	"github.com/seambus/seambus/internal/testkit/dialecttest"
 	"github.com/seambus/seambus/outbox"
@@ -40,7 +41,7 @@ INSERT INTO seambus_outbox_scheduled (event_id, topic, type, payload, created_at
 	stop()
 	check(<-done)
 
-	found, err := ByID(t.Context(), []Service{{Outboxes: []*outbox.Operator{op}}}, "a", Scope{})
+	found, err := ByID(t.Context(), []fleet.Service{fleet.Of("", nil, op)}, "a", Scope{})
 	check(err)
 	var got []string
 	for _, e := range found.Events {

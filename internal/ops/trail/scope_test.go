@@ -9,6 +9,7 @@ import (
 
 	"github.com/seambus/seambus/inbox"
 	"github.com/seambus/seambus/internal/db/dialect"
+	"github.com/seambus/seambus/internal/fleet"
 	"github.com/seambus/seambus/internal/testkit/dialecttest"
 	"github.com/seambus/seambus/outbox"
 )
@@ -21,7 +22,7 @@ var hurry = Scope{Within: 1}
 // filled returns a service with manyRows published events, and as many handled ones. Row 1 and the last
 // row have the key 42. The event "cause" was handled when row 1 was recorded. It caused the events of
 // row 2 and of the last row.
-func filled(t *testing.T, d dialecttest.Database) []Service {
+func filled(t *testing.T, d dialecttest.Database) []fleet.Service {
 	t.Helper()
 	db := d.Migrated(t, dialect.SetInbox, dialect.SetOutbox)
 	now := map[dialect.Name]string{dialect.SQLite: fmt.Sprint(time.Now().UnixMicro()), dialect.Postgres: "now()", dialect.MySQL: "UTC_TIMESTAMP(6)"}[d.Name]
@@ -55,7 +56,7 @@ func filled(t *testing.T, d dialecttest.Database) []Service {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return []Service{{Outboxes: []*outbox.Operator{box}, Inbox: in}}
+	return []fleet.Service{fleet.Of("", in, box)}
 }
 
 func idsOf(events []*Event) (ids []string) {

@@ -15,19 +15,9 @@ import (
 	"github.com/seambus/seambus/internal/db/dialect"
 	"github.com/seambus/seambus/internal/events/fate"
 	"github.com/seambus/seambus/internal/events/header"
+	"github.com/seambus/seambus/internal/fleet"
 	"github.com/seambus/seambus/internal/store/inboxstore"
-	"github.com/seambus/seambus/outbox"
-	"github.com/seambus/seambus/transport"
 )
-
-// Service is a program's outboxes and inbox.
-type Service struct {
-	Name     string // empty if there is only one
-	Outboxes []*outbox.Operator
-	Inbox    *inbox.Inbox // nil if the service has no inbox
-	// Retired are the groups that will not run again.
-	Retired []transport.Subscription
-}
 
 // The kinds of a [Step].
 const (
@@ -118,7 +108,7 @@ type Result struct {
 type search struct {
 	Scope
 
-	services []Service
+	services []fleet.Service
 	began    time.Time
 	unread   []string
 	upTo     map[rowsOf]time.Time // see [search.ended]
@@ -128,7 +118,7 @@ type search struct {
 	pauses   map[*inbox.Inbox][]inbox.Pause
 }
 
-func newSearch(services []Service, scope Scope) *search {
+func newSearch(services []fleet.Service, scope Scope) *search {
 	return &search{
 		Scope: scope, services: services, began: time.Now(), events: make(map[[2]string]*Event), groups: make(map[*inbox.Inbox]*inboxstore.Reader),
 		pauses: make(map[*inbox.Inbox][]inbox.Pause), upTo: make(map[rowsOf]time.Time),
@@ -176,7 +166,7 @@ func (s *search) event(topic, id string) *Event {
 
 // ByID returns the event with this id, with the events that it caused. One id may name events of
 // several topics. The result is empty if nothing is known of the event.
-func ByID(ctx context.Context, services []Service, id string, scope Scope) (r Result, err error) {
+func ByID(ctx context.Context, services []fleet.Service, id string, scope Scope) (r Result, err error) {
 	s := newSearch(services, scope)
 	if err := s.find(ctx, id); err != nil {
 		return r, err
@@ -196,7 +186,7 @@ func ByID(ctx context.Context, services []Service, id string, scope Scope) (r Re
 }
 
 // Of returns the events with these ids, without those that they caused. It uses only indexes.
-func Of(ctx context.Context, services []Service, ids []string) ([]*Event, error) {
+func Of(ctx context.Context, services []fleet.Service, ids []string) ([]*Event, error) {
 	if len(ids) == 0 {
 		return nil, nil
 	}
@@ -207,7 +197,7 @@ func Of(ctx context.Context, services []Service, ids []string) ([]*Event, error)
 
 // ByKey returns the latest events of a partition key, oldest first. If topic is empty, it returns
 // those of all topics. Parked events have an index by key, so ByKey always finds them.
-func ByKey(ctx context.Context, services []Service, key, topic string, scope Scope) (r Result, err error) {
+func ByKey(ctx context.Context, services []fleet.Service, key, topic string, scope Scope) (r Result, err error) {
 	s := newSearch(services, scope)
 	ids, err := s.idsOfKey(ctx, key, topic)
 	if err == nil {
@@ -225,12 +215,12 @@ func ByKey(ctx context.Context, services []Service, key, topic string, scope Sco
 func (s *search) find(ctx context.Context, ids ...string) error {
 	for _, service := range s.services {
 		for _, box := range service.Outboxes {
-			if err := s.readOutbox(ctx, service.Name, box, ids); err != nil {
+			if err := s.readOutbox(ctx, service.Name, box.Operator, ids); err != nil {
 				return err
 			}
 		}
 		if service.Inbox != nil {
-			if err := s.readInbox(ctx, service.Name, service.Inbox, ids); err != nil {
+			if err := s.readInbox(ctx, service.Name, service.Inbox.Inbox, ids); err != nil {
 				return err
 			}
 		}

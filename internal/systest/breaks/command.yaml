@@ -76,3 +76,10 @@
   new: '"applied",'
   package: console
   test: TestEventPageBeginsWithTheAnswerAndListsEachAttemptOnce
+
+- promise: erase keeps an event for a group that only a file names.
+  file: cmd/cli/erase.go
+  old: 'Subscriptions: from.Declared, '
+  new: ''
+  package: cmd/cli
+  test: TestEraseKeepsAnEventForAGroupThatHasNeverRun

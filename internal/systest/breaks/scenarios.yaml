@@ -1,7 +1,7 @@
 - promise: A healthy group on RabbitMQ is fine, although the broker's count is some seconds old.
-  file: cmd/cli/watch.go
-  old: return status.LagDelay(b.opened, topic)
-  new: return 0
+  file: internal/ops/status/age.go
+  old: .LagDelay; delay > 0
+  new: .LagDelay; delay < 0
   package: internal/systest/scenarios
   test: TestAHealthyServiceLooksHealthy/RabbitMQ
   level: all

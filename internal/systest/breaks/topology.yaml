@@ -96,16 +96,16 @@
 
 - promise: status asks the broker for deleted parts.
   file: internal/ops/status/read.go
-  old: g.Missing, g.MissingErr = findMissing(ctx, broker, sub)
-  new: _, g.MissingErr = findMissing(ctx, broker, sub)
+  old: g.Missing, g.MissingErr = s.Broker.Transport().FindMissing(ctx, sub.Topic, sub.Group)
+  new: _, g.MissingErr = s.Broker.Transport().FindMissing(ctx, sub.Topic, sub.Group)
   package: internal/systest/scenarios
   test: TestDeletedPartIsNamedRestoredAndRepaired/NATS
   level: all
 
 - promise: status says that its search for deleted parts has failed.
   file: internal/ops/status/read.go
-  old: g.Missing, g.MissingErr = findMissing(ctx, broker, sub)
-  new: g.Missing, _ = findMissing(ctx, broker, sub)
+  old: g.Missing, g.MissingErr = s.Broker.Transport().FindMissing(ctx, sub.Topic, sub.Group)
+  new: g.Missing, _ = s.Broker.Transport().FindMissing(ctx, sub.Topic, sub.Group)
   package: internal/ops/status
   test: TestAFailedSearchForDeletedPartsIsAWarning
 

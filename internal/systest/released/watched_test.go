@@ -8,8 +8,8 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/seambus/seambus/bus"
-	"github.com/seambus/seambus/inbox"
 	"github.com/seambus/seambus/internal/db/dialect"
+	"github.com/seambus/seambus/internal/fleet"
 	"github.com/seambus/seambus/internal/ops/status"
 	"github.com/seambus/seambus/internal/store/inboxstore"
 	"github.com/seambus/seambus/internal/store/watchstore"
@@ -51,11 +51,11 @@ func TestReleasedSummariesOfFailingEventsAreRead(t *testing.T) {
 	t.Parallel()
 	eachDatabase(t, "failing", func(t *testing.T, db *sql.DB) {
 		s := newScene(t, db)
-		service := status.Service{Name: "shop", Inbox: func(context.Context) (*inbox.Inbox, error) { return s.in, nil }}
+		service := fleet.Service{Name: "shop", Inbox: fleet.InboxOf(s.in)}
 		s.consume(t, s.log, notes.Plain, "billing", bus.WithInbox(s.in))
 		var groups []*status.Group
 		await.That(t, "a process of this version reports beside that of the release", func() bool {
-			groups = status.NewWatcher([]status.Service{service}).Look(t.Context()).Groups
+			groups = status.NewWatcher([]fleet.Service{service}).Look(t.Context()).Groups
 			return len(groups) == 1 && len(groups[0].Processes) > 0
 		})
 		if f := groups[0].Failing; f.Events != 2 || len(f.Causes) != 1 || f.Causes[0].Title != "the bank is closed" {

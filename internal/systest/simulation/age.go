@@ -4,9 +4,11 @@ import (
 	"context"
 	"time"
 
+	brokers "github.com/seambus/seambus/internal/broker"
+
 	"github.com/ThreeDotsLabs/watermill/message"
 
-	"github.com/seambus/seambus/inbox"
+	"github.com/seambus/seambus/internal/fleet"
 	"github.com/seambus/seambus/internal/ops/status"
 	"github.com/seambus/seambus/internal/systest/model"
 	"github.com/seambus/seambus/outbox"
@@ -43,11 +45,11 @@ func (w *world) readAges() {
 		return
 	}
 	begin, at := time.Now(), w.now()
-	r := status.NewWatcher([]status.Service{{
+	r := status.NewWatcher([]fleet.Service{{
 		Name:     "all",
-		Outboxes: []status.OutboxSource{{Open: func(context.Context) (*outbox.Operator, error) { return w.operator, nil }}},
-		Inbox:    func(context.Context) (*inbox.Inbox, error) { return w.inbox, nil },
-		Broker:   opaque{client{w.process(0)}},
+		Outboxes: []*fleet.Outbox{{Open: fleet.OutboxOf(w.operator).Open}},
+		Inbox:    fleet.InboxOf(w.inbox),
+		Broker:   fleet.Service{}.WithBroker(brokers.OfInspector(opaque{client{w.process(0)}})).Broker,
 	}}).Look(w.quiet)
 
 	// An event that still waits after the reading has waited during all of it.

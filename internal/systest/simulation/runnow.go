@@ -5,10 +5,9 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/seambus/seambus/internal/fleet"
 	"github.com/seambus/seambus/internal/ops/schedules"
-	"github.com/seambus/seambus/internal/ops/trail"
 	"github.com/seambus/seambus/internal/systest/model"
-	"github.com/seambus/seambus/outbox"
 )
 
 // drawRunNow lets operators run the schedule of the feature schedules.
@@ -29,7 +28,7 @@ func drawRunNow(d dice, offer func(name string, percent int)) {
 type runNow struct{ Reason, Operators int }
 
 func (s runNow) run(w *world) {
-	all, err := schedules.All(w.quiet, []trail.Service{{Outboxes: []*outbox.Operator{w.operator}}})
+	all, err := schedules.All(w.quiet, []fleet.Service{fleet.Of("", nil, w.operator)})
 	if !w.ok("list the schedules", err) {
 		return
 	}

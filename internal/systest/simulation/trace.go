@@ -1,14 +1,14 @@
 package simulation
 
 import (
+	"github.com/seambus/seambus/internal/fleet"
 	"github.com/seambus/seambus/internal/ops/trail"
 	"github.com/seambus/seambus/internal/systest/model"
-	"github.com/seambus/seambus/outbox"
 )
 
 // trace notes what `seambus trace` says about the events of each key.
 func (w *world) trace() {
-	services := []trail.Service{{Outboxes: []*outbox.Operator{w.operator}, Inbox: w.inbox}}
+	services := []fleet.Service{fleet.Of("", w.inbox, w.operator)}
 	traced := map[string]bool{"": true}
 	var facts []model.Trace
 	for _, x := range w.facts().Writes {
