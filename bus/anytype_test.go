@@ -72,7 +72,7 @@ func TestOnAnyGetsWhatHasNoOtherHandlerInTheOrderOfItsKey(t *testing.T) {
 			}
 			return nil
 		}))
-		bus.Handle(k.Bus(), stockTopic, "audit", func(context.Context, stockCounted) error { note("typed"); return nil }, bus.Ignore[stockMoved]())
+		bus.Handle(k.Bus(), stockTopic, "audit", func(context.Context, stockCounted) error { note("typed"); return nil }, bus.Ignore[stockMoved](), bus.WithIgnoreUnknown())
 		k.Start()
 		k.Record(stockTopic, stockLevel{Item: "a"}, stockMoved{"a"}, stockCounted{"a"})
 		k.Settle()

@@ -1,6 +1,7 @@
 package event
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"errors"
@@ -201,7 +202,7 @@ func WithSequence(msg *message.Message) (*Envelope, error) {
 }
 
 // Decoder turns a message into an envelope, for topics whose producer does not use CloudEvents. The
-// bus calls it once per delivery. It must be safe for concurrent use and must not modify the
+// bus calls it once per delivery, or up to three times for a message without a UUID. It must be safe for concurrent use and must not modify the
 // message. The envelope may share the message's payload.
 //
 // An error is a contract break. So is an envelope without an id, because the inbox could not
@@ -241,6 +242,7 @@ func Attach(msg *message.Message, decode Decoder) {
 		p.env, p.err = &p.own, p.own.read(msg)
 	} else {
 		p.env, p.err = callDecoder(decode, msg)
+		p.dropIDOfNothing(decode)
 		p.checkDecoded()
 	}
 	if p.err != nil {
@@ -258,6 +260,26 @@ func callDecoder(decode Decoder, msg *message.Message) (env *Envelope, err error
 		}
 	}()
 	return decode(msg)
+}
+
+// dropIDOfNothing removes an id that a decoder has built from an empty UUID, as in "legacy-" + msg.UUID. All such
+// messages would get one id, and an inbox would drop them as copies.
+func (p *parsed) dropIDOfNothing(decode Decoder) {
+	if p.err != nil || p.env == nil || p.msg.UUID != "" || p.env.ID == p.msg.Metadata[MetaID] || bytes.Contains(p.msg.Payload, []byte(p.env.ID)) {
+		return
+	}
+	idWith := func(uuid string) string {
+		trial := p.msg.CopyWithContext()
+		trial.UUID = uuid
+		if env, err := callDecoder(decode, trial); err == nil && env != nil {
+			return env.ID
+		}
+		return p.env.ID
+	}
+	if idWith("trial") != p.env.ID && idWith("") == p.env.ID { // the second call tells a random id apart
+		p.own = *p.env
+		p.own.ID, p.env = "", &p.own
+	}
 }
 
 // checkDecoded sets an error if the decoder returned no envelope or an invalid one.

@@ -31,7 +31,7 @@ func (internals) Decoder(t *Topic, next Decoder) Decoder {
 // Versions are compared within a key. So an envelope without a key also gets that of the body, and one with
 // another key gets no version: several aggregates may share that key.
 func (t *Topic) withVersion(env *Envelope, msg *message.Message) (*Envelope, error) {
-	if env.HasVersion || !t.versioned[env.Type] || isRecorded(msg.Metadata) || isRecorded(env.Metadata) || env.Encrypted() {
+	if env.HasVersion || !t.versioned[env.Type] || env.Encrypted() || headersDecide(msg.Metadata) || headersDecide(env.Metadata) {
 		return env, nil
 	}
 	e, err := t.Decode(env)
@@ -52,9 +52,11 @@ func (t *Topic) withVersion(env *Envelope, msg *message.Message) (*Envelope, err
 	return &own, nil
 }
 
-// isRecorded reports whether a message has all attributes that Seambus gives to its own events. Such an event
-// has a version only in its header: a scheduled one has none on purpose, so that it is never stale.
-func isRecorded(md map[string]string) bool {
+// headersDecide reports whether a message's version is that of its header, or none. That is so if it has the
+// header, which a decoder may leave out on purpose. It is also so if it has all attributes that Seambus gives to
+// its own events: a scheduled event has no version, so that it is never stale.
+func headersDecide(md map[string]string) bool {
 	has := func(name string) bool { return md[name] != "" }
-	return has(header.Source) && has(header.Subject) && has(header.Time) && has(header.CorrelationID) && !has(header.Inserted)
+	recorded := has(header.Source) && has(header.Subject) && has(header.Time) && has(header.CorrelationID) && !has(header.Inserted)
+	return recorded || has(header.AggregateVersion)
 }

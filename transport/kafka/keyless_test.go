@@ -27,9 +27,10 @@ func TestRecordsWithoutAKeyRunInParallelUnlessTheyMayRelyOnOnePartition(t *testi
 		anyOrder   bool
 		headers    []kgo.RecordHeader
 	}{
-		"two partitions": {partitions: 2},
-		"any order":      {partitions: 1, anyOrder: true},
-		"CloudEvents":    {partitions: 1, headers: []kgo.RecordHeader{{Key: event.MetaSpecVersion, Value: []byte("1.0")}}},
+		"two partitions":    {partitions: 2},
+		"any order":         {partitions: 1, anyOrder: true},
+		"whole CloudEvents": {partitions: 1, headers: []kgo.RecordHeader{{Key: "content-type", Value: []byte("application/cloudevents+json")}}},
+		"CloudEvents":       {partitions: 1, headers: []kgo.RecordHeader{{Key: event.MetaSpecVersion, Value: []byte("1.0")}}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -65,7 +66,7 @@ func TestRecordsWithoutAKeyKeepTheOrderOfOnePartition(t *testing.T) {
 	decode := func(msg *message.Message) (*event.Envelope, error) {
 		return &event.Envelope{ID: msg.UUID, Data: msg.Payload, Version: uint64(len(msg.Payload)), HasVersion: true}, nil
 	}
-	bus.Subscribe(b, event.NewTopic(topic), unique("g-"), bus.WithDecoder(decode), bus.OnAny(func(_ context.Context, e *event.Envelope) error {
+	bus.Subscribe(b, event.NewTopic(topic), unique("g-"), bus.WithDecoder(decode), bus.WithOnDead(bus.HoldKey), bus.OnAny(func(_ context.Context, e *event.Envelope) error {
 		mu.Lock()
 		defer mu.Unlock()
 		switch calls = append(calls, string(e.Data)); {

@@ -42,9 +42,9 @@ func (s *Subscription) HoldsKeys() bool {
 }
 
 // holds reports whether the dead letter of msg holds its key. By default the tick of a schedule does not,
-// because one failed night would stop all later ones. Neither does a message without a key.
+// because one failed night would stop all later ones. A message without a key never does.
 func (s *Subscription) holds(msg *message.Message, key string) bool {
-	return s.Settings.Holds || s.HoldsKeys() && msg.Metadata[header.Schedule] == "" && key != metadata.SharedKey
+	return key != metadata.SharedKey && (s.Settings.Holds || s.HoldsKeys() && msg.Metadata[header.Schedule] == "")
 }
 
 // Replacing returns the function with which the inbox compares a dead letter and the events behind it.

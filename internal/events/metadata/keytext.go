@@ -47,5 +47,5 @@ const (
 )
 
 // SharedKey is the key of a delivery whose message has none, but must keep its place among other such
-// messages. It names no aggregate, so it has no versions, and its dead letters hold nothing by default.
+// messages. It names no aggregate, so it has no versions, and its dead letters hold nothing.
 const SharedKey = "(no key)"

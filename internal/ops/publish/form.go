@@ -82,11 +82,16 @@ type fields struct {
 var placeholder = regexp.MustCompile(`\{[^{}]+\}`)
 
 func (f *fields) fill(what, pattern string) string {
+	if strings.ContainsAny(placeholder.ReplaceAllString(pattern, ""), "{}") {
+		f.err = cmp.Or(f.err, fmt.Errorf("the %s %.80q has a brace without its partner: write a field as {name}", what, pattern))
+	}
 	return placeholder.ReplaceAllStringFunc(pattern, func(name string) string {
 		path := name[1 : len(name)-1]
 		switch value := f.find(path).(type) {
 		case string:
-			return value
+			if value != "" { // an empty id would be a random one
+				return value
+			}
 		case json.Number:
 			if !strings.ContainsAny(value.String(), ".eE") { // 41.0 would be another key than 41
 				return value.String()

@@ -49,7 +49,7 @@
 
 - promise: A scheduled event gets no version from its body.
   file: event/reading.go
-  old: 'return has(header.Source) &&'
-  new: 'return false && has(header.Source) &&'
+  old: 'return recorded ||'
+  new: 'return recorded && false ||'
   package: bus
   test: TestAScheduledEventGetsNoVersionFromItsBodyButAnInsertedOneDoes

@@ -121,7 +121,7 @@ func onRabbitMQ(w *world) {
 	w.env = append(w.env, "TEST_PASSWORD="+password)
 	w.transport = settings{
 		"servers": []string{w.proxied(u.Host)}, "management": w.proxiedURL(w.management),
-		"user": u.User.Username(), "password": "${env:TEST_PASSWORD}", "prefix": w.prefix,
+		"user": u.User.Username(), "password": "${env:TEST_PASSWORD}", "prefix": w.prefix, "tls": false,
 	}
 	w.t.Cleanup(func() { // idle quorum queues cost processor time
 		for _, kind := range []string{"queues", "exchanges"} {
