@@ -47,7 +47,7 @@ subscriptions: {orders/billing: {}, "postgres://u:s3cret@db/x": {}}, watch: [pri
 // A command with --config either changes something, or takes several files and an id as an argument.
 func TestEachReadingCommandTakesSeveralFilesAndAnID(t *testing.T) {
 	t.Parallel()
-	others := []string{"migrate up", "migrate print", "log remove", "log remove-topic", "relay", "drill"}
+	others := []string{"migrate up", "migrate print", "log remove", "log remove-topic", "relay", "drill", "publish", "tail"}
 	a, b := serviceAt(t, "a", migratedURL(t)), serviceAt(t, "b", "oracle://db/b")
 	for name, c := range leafCommands() {
 		if c.Flag("config") == nil || c.Flag("by") != nil || slices.Contains(others, name) {

@@ -31,7 +31,11 @@ func TestEachCommandSuggestsTheNameThatWasMeant(t *testing.T) {
 			if c.Flag(flag) == nil || c.Flag("config") == nil {
 				continue
 			}
-			code, _, errOut := call(t, append(words(name), "--config", file, "--"+flag, given[0])...)
+			line := append(words(name), "--config", file, "--"+flag, given[0])
+			if name == "tail" { // otherwise it would run until it is interrupted
+				line = append(line, "--limit=-1")
+			}
+			code, _, errOut := call(t, line...)
 			want := fmt.Sprintf("unknown %s %q: did you mean %q?", flag, given[0], given[1])
 			// An outbox forgets a topic with its last row, and this broker cannot be asked. So the topic may be real.
 			onlyWarns := judgesNames(c) || flag == "topic" && strings.Contains(errOut, "warning: "+want)

@@ -2,6 +2,7 @@ package kafka_test
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -16,6 +17,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/internal/events/metadata"
 	"github.com/seambus/seambus/partition"
 	"github.com/seambus/seambus/transport"
 )
@@ -157,7 +159,7 @@ func TestForeignRecords(t *testing.T) {
 		c.produce(t, &rec)
 		msg := next(t, msgs)
 		d, _ := transport.FromContext(msg.Context())
-		if msg.UUID != test.id || d.Key != test.key || !maps.Equal(msg.Metadata, want) ||
+		if msg.UUID != test.id || d.Key != cmp.Or(test.key, metadata.SharedKey) || !maps.Equal(msg.Metadata, want) ||
 			!bytes.Equal(msg.Payload, test.payload) || (msg.Payload == nil) != (test.payload == nil) {
 			t.Errorf("%s: id %q, key %q, metadata %v, payload %#v", test.name, msg.UUID, d.Key, msg.Metadata, msg.Payload)
 		}
