@@ -19,7 +19,7 @@ import (
 )
 
 // Service is a producer, a consumer, or both. Services may share tables.
-type Service struct {
+type Service struct { //nolint:recvcheck // WithBroker returns a changed copy
 	Name string
 	// Declared are groups in addition to those that the inbox knows. Retired groups will not run again.
 	Declared, Retired []transport.Subscription

@@ -93,7 +93,7 @@ func outcome(t *testing.T, file map[string]any, value string) (text string, vali
 	}
 	c, err := config.Parse("f", written, config.WithDrivers(allDrivers()...), config.WithEnvironment([]string{"V=" + value}))
 	if err != nil {
-		for _, p := range err.(*config.Error).Problems { //nolint:errorlint // Parse does not wrap it
+		for _, p := range err.(*config.Error).Problems {
 			text += p.Key + " "
 		}
 		return text, false
@@ -197,7 +197,10 @@ func TestSecretOfAReferenceNeedsNoEscaping(t *testing.T) {
 		"amqps://app:${env:V}@h?heartbeat=${env:N}&verify=${env:VERIFY}",
 		"amqps://h?user=app&password=${env:V}",
 	} {
-		text, _ := json.Marshal(fileWith(written, "transport"))
+		text, err := json.Marshal(fileWith(written, "transport"))
+		if err != nil {
+			t.Fatal(err)
+		}
 		c, err := config.Parse("f", text, config.WithDrivers(rabbitmq.Driver), config.WithEnvironment([]string{"V=" + looksLikeYAML, "N=10", "VERIFY=verify_peer"}))
 		if err != nil {
 			t.Errorf("%v: %v", written, err)
