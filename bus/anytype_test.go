@@ -141,7 +141,12 @@ func TestTheVersionInABodyGuardsItsOwnKeyOnly(t *testing.T) {
 			t.Parallel()
 			synctest.Test(t, func(t *testing.T) {
 				k := bustest.New(t)
-				bus.Handle(k.Bus(), event.NewTopic("stock", stockLevel{}), "shop", func(context.Context, stockLevel) error { return nil })
+				bus.Handle(k.Bus(), event.NewTopic("stock", stockLevel{}), "shop", func(ctx context.Context, _ stockLevel) error {
+					if env, _ := event.FromContext(ctx); c.key != "" && env.PartitionKey != c.key {
+						t.Errorf("the key is %q", env.PartitionKey)
+					}
+					return nil
+				})
 				k.Start()
 				sendForeign(t, k, "1", "stock.level", c.key, newer)
 				sendForeign(t, k, "2", "stock.level", c.key, c.second)

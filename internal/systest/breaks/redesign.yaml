@@ -16,8 +16,8 @@
   file: config/open.go
   old: 'outbox.New(db, s.routes, opts...)'
   new: 'outbox.New(db, s.transport, opts...)'
-  package: cmd/cli
-  test: TestRunbookForASkippedStep
+  package: config
+  test: TestARelayKeepsItsRoutesWhenTheFileNoLongerHasAny
 
 - promise: Records without a key keep the order of a single partition.
   file: transport/kafka/assignment.go
@@ -26,7 +26,7 @@
   package: transport/kafka
   test: TestRecordsWithoutAKeyKeepTheOrderOfOnePartition
 
-- promise: A version in a body is not compared with those of other aggregates.
+- promise: A version in a body does not change the key of its message.
   file: event/reading.go
   old: ' || env.PartitionKey != "" && env.PartitionKey != key'
   new: ''
