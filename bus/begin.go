@@ -10,7 +10,6 @@ import (
 	"github.com/seambus/seambus/internal/broker"
 	"github.com/seambus/seambus/internal/consume"
 	"github.com/seambus/seambus/internal/db/dialect"
-	"github.com/seambus/seambus/internal/flow/roster"
 	"github.com/seambus/seambus/internal/swap"
 )
 
@@ -65,15 +64,15 @@ type beginner struct {
 	read      bool // past was read; once, because the inbox stores settings while the broker is away
 }
 
-// prepare runs before each attempt to subscribe, and returns the context for it. b may be nil.
-func (b *beginner) prepare(ctx context.Context) (context.Context, error) {
+// prepare runs before each attempt to subscribe, and returns the label of the inbox. b may be nil.
+func (b *beginner) prepare(ctx context.Context) (label string, _ error) {
 	if b == nil {
-		return ctx, nil
+		return "", nil
 	}
 	if err := b.admit(ctx); err != nil {
-		return ctx, err
+		return "", err
 	}
-	return roster.With(ctx, b.label), b.begin(ctx)
+	return b.label, b.begin(ctx)
 }
 
 func (b *beginner) readPast(ctx context.Context) (err error) {

@@ -37,16 +37,3 @@ func Compare(members []string, own string) (same, other bool) {
 	}
 	return same, other
 }
-
-type labelKey struct{}
-
-// With returns a context for Subscribe that carries a label.
-func With(ctx context.Context, label string) context.Context {
-	return context.WithValue(ctx, labelKey{}, label)
-}
-
-// LabelOf returns the label in ctx, or "".
-func LabelOf(ctx context.Context) string {
-	label, _ := ctx.Value(labelKey{}).(string)
-	return label
-}

@@ -20,6 +20,8 @@ type Options struct {
 	Sticky bool
 	// AnyOrder says that the handlers accept the events of a key in any order.
 	AnyOrder bool
+	// Label names the subscription's inbox; see package roster.
+	Label string
 	// Budget limits the messages that are read ahead. If it is nil, the transport has a budget of its own.
 	Budget *readahead.Budget
 }

@@ -76,6 +76,9 @@ func (sub *Subscription) Receives() bool { return sub.taking.Err() == nil }
 // AnyOrder reports whether the handlers accept the events of a key in any order.
 func (sub *Subscription) AnyOrder() bool { return sub.options.AnyOrder }
 
+// Label names the inbox of the subscription, or is empty; see package roster.
+func (sub *Subscription) Label() string { return sub.options.Label }
+
 // Topic returns the subscribed topic.
 func (sub *Subscription) Topic() string { return sub.topic }
 
