@@ -7,7 +7,7 @@ import (
 	"fmt"
 
 	"github.com/seambus/seambus/internal/broker"
-	"github.com/seambus/seambus/internal/fleet"
+	"github.com/seambus/seambus/internal/ops/fleet"
 	"github.com/seambus/seambus/internal/ops/system"
 )
 

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/seambus/seambus/internal/fleet"
+	"github.com/seambus/seambus/internal/ops/fleet"
 	"github.com/seambus/seambus/internal/ops/schedules"
 )
 

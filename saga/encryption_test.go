@@ -17,7 +17,7 @@ import (
 	"github.com/seambus/seambus/erase"
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/inbox"
-	"github.com/seambus/seambus/internal/fleet"
+	"github.com/seambus/seambus/internal/ops/fleet"
 	"github.com/seambus/seambus/internal/ops/trail"
 	"github.com/seambus/seambus/internal/testkit/await"
 	"github.com/seambus/seambus/internal/testkit/dialecttest"

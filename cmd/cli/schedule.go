@@ -12,7 +12,7 @@ import (
 
 	"github.com/seambus/seambus/internal/db/dialect"
 	"github.com/seambus/seambus/internal/events/fate"
-	"github.com/seambus/seambus/internal/fleet"
+	"github.com/seambus/seambus/internal/ops/fleet"
 	"github.com/seambus/seambus/internal/ops/label"
 	"github.com/seambus/seambus/internal/ops/schedules"
 )

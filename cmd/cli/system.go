@@ -17,7 +17,7 @@ import (
 	"github.com/seambus/seambus/internal/broker"
 	"github.com/seambus/seambus/internal/db/dbpool"
 	"github.com/seambus/seambus/internal/db/dialect"
-	"github.com/seambus/seambus/internal/fleet"
+	"github.com/seambus/seambus/internal/ops/fleet"
 	"github.com/seambus/seambus/internal/ops/system"
 	"github.com/seambus/seambus/transport"
 	"github.com/seambus/seambus/transport/sqllog"

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/seambus/seambus/internal/events/recurrence"
-	"github.com/seambus/seambus/internal/fleet"
+	"github.com/seambus/seambus/internal/ops/fleet"
 	"github.com/seambus/seambus/internal/ops/trail"
 	"github.com/seambus/seambus/internal/store/outboxstore"
 )

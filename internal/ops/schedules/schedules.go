@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/seambus/seambus/internal/fleet"
+	"github.com/seambus/seambus/internal/ops/fleet"
 	"github.com/seambus/seambus/internal/safetext/spelling"
 	"github.com/seambus/seambus/outbox"
 )

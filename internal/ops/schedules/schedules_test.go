@@ -15,8 +15,8 @@ import (
 
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/internal/db/dialect"
-	"github.com/seambus/seambus/internal/fleet"
 	"github.com/seambus/seambus/internal/flow/outboxlink"
+	"github.com/seambus/seambus/internal/ops/fleet"
 	"github.com/seambus/seambus/internal/ops/schedules"
 	"github.com/seambus/seambus/internal/testkit/await"
 	"github.com/seambus/seambus/internal/testkit/dialecttest"

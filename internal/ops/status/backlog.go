@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/seambus/seambus/internal/fleet"
+	"github.com/seambus/seambus/internal/ops/fleet"
 	"github.com/seambus/seambus/internal/store/inboxstore"
 	"github.com/seambus/seambus/transport"
 )

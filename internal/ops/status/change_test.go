@@ -7,7 +7,7 @@ import (
 
 	"github.com/seambus/seambus/inbox"
 	"github.com/seambus/seambus/internal/broker"
-	"github.com/seambus/seambus/internal/fleet"
+	"github.com/seambus/seambus/internal/ops/fleet"
 	"github.com/seambus/seambus/internal/swap"
 	"github.com/seambus/seambus/transport"
 	"github.com/seambus/seambus/transport/memory"

@@ -6,7 +6,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/seambus/seambus/internal/fleet"
+	"github.com/seambus/seambus/internal/ops/fleet"
 )
 
 const (

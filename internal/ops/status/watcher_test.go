@@ -15,7 +15,7 @@ import (
 	"github.com/seambus/seambus/inbox"
 	"github.com/seambus/seambus/internal/broker"
 	"github.com/seambus/seambus/internal/db/dialect"
-	"github.com/seambus/seambus/internal/fleet"
+	"github.com/seambus/seambus/internal/ops/fleet"
 	"github.com/seambus/seambus/internal/private"
 	"github.com/seambus/seambus/internal/testkit/await"
 	"github.com/seambus/seambus/internal/testkit/dialecttest"

@@ -8,8 +8,8 @@ import (
 
 	"github.com/seambus/seambus/internal/broker"
 	"github.com/seambus/seambus/internal/db/dbpool"
-	"github.com/seambus/seambus/internal/fleet"
 	"github.com/seambus/seambus/internal/flow/together"
+	"github.com/seambus/seambus/internal/ops/fleet"
 	"github.com/seambus/seambus/internal/safetext/errtext"
 	"github.com/seambus/seambus/internal/store/inboxstore"
 	"github.com/seambus/seambus/internal/store/outboxstore"

@@ -6,7 +6,7 @@ import (
 	"errors"
 	"time"
 
-	"github.com/seambus/seambus/internal/fleet"
+	"github.com/seambus/seambus/internal/ops/fleet"
 	"github.com/seambus/seambus/transport"
 )
 

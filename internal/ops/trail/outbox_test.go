@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/seambus/seambus/internal/db/dialect"
-	"github.com/seambus/seambus/internal/fleet"
+	"github.com/seambus/seambus/internal/ops/fleet"
 	"github.com/seambus/seambus/internal/testkit/await"
 	"github.com/seambus/seambus/internal/testkit/dialecttest"
 	"github.com/seambus/seambus/outbox"

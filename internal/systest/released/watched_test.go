@@ -9,7 +9,7 @@ import (
 
 	"github.com/seambus/seambus/bus"
 	"github.com/seambus/seambus/internal/db/dialect"
-	"github.com/seambus/seambus/internal/fleet"
+	"github.com/seambus/seambus/internal/ops/fleet"
 	"github.com/seambus/seambus/internal/ops/status"
 	"github.com/seambus/seambus/internal/store/inboxstore"
 	"github.com/seambus/seambus/internal/store/watchstore"

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/seambus/seambus/internal/fleet"
+	"github.com/seambus/seambus/internal/ops/fleet"
 	"github.com/seambus/seambus/internal/ops/schedules"
 	"github.com/seambus/seambus/internal/systest/model"
 )

@@ -1,7 +1,7 @@
 package simulation
 
 import (
-	"github.com/seambus/seambus/internal/fleet"
+	"github.com/seambus/seambus/internal/ops/fleet"
 	"github.com/seambus/seambus/internal/ops/trail"
 	"github.com/seambus/seambus/internal/systest/model"
 )
