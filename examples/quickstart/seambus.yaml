@@ -1,5 +1,6 @@
 version: 1
-transport: memory # for another broker, change this line and the driver
+service: shop
+transport: sql://main
 databases:
   main: {url: "sqlite://shop.db"}
 outboxes:
