@@ -69,7 +69,8 @@ func (x Exporter) advance(ctx context.Context, e PageDue, address string) error 
 	return x.Outbox.Record(ctx, inbox.Tx(ctx), Exports, e)
 }
 
-// Export is what a user can know about the job.
+// Export is what a user can know about the job. A stalled one waits for a worker, for the end of an
+// outage, or for the redrive of a dead letter.
 type Export struct {
 	State  string // running, stalled, complete or cancelled
 	Done   int    // pages

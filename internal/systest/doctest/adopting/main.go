@@ -10,9 +10,8 @@ import (
 	_ "modernc.org/sqlite"
 
 	"github.com/seambus/seambus"
-	"github.com/seambus/seambus/bus"
 	"github.com/seambus/seambus/config"
-	"github.com/seambus/seambus/transport/memory"
+	"github.com/seambus/seambus/transport/sqllog"
 )
 
 func main() {
@@ -22,14 +21,14 @@ func main() {
 }
 
 func run(ctx context.Context, address string) error {
-	app, err := seambus.Open(ctx, "seambus.yaml", config.WithDrivers(memory.Driver))
+	app, err := seambus.Open(ctx, "seambus.yaml", config.WithDrivers(sqllog.Driver))
 	if err != nil {
 		return err
 	}
 	if _, err := app.DB("main").ExecContext(ctx, tables); err != nil {
 		return errors.Join(err, app.Close())
 	}
-	bus.Handle(app.Bus(), Orders, "billing", writeInvoice)
+	registerBilling(app.Bus())
 
 	mux := http.NewServeMux()
 	mux.HandleFunc("POST /orders/{id}", func(w http.ResponseWriter, r *http.Request) {

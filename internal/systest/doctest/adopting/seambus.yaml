@@ -1,6 +1,6 @@
 version: 1
 service: shop
-transport: memory
+transport: sql://main
 databases:
   main: {url: "sqlite://shop.db"}
 outboxes:

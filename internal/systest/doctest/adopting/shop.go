@@ -5,6 +5,7 @@ import (
 	"database/sql"
 	"log"
 
+	"github.com/seambus/seambus/bus"
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/inbox"
 	"github.com/seambus/seambus/outbox"
@@ -41,4 +42,8 @@ func writeInvoice(ctx context.Context, e OrderPlaced) error {
 	log.Print("write the invoice of order ", e.OrderID)
 	_, err := inbox.Tx(ctx).ExecContext(ctx, `INSERT INTO invoices VALUES ($1)`, e.OrderID)
 	return err
+}
+
+func registerBilling(b *bus.Bus) {
+	bus.Handle(b, Orders, "billing", writeInvoice)
 }

@@ -5,7 +5,6 @@ import (
 	"testing"
 	"testing/synctest"
 
-	"github.com/seambus/seambus/bus"
 	"github.com/seambus/seambus/bus/bustest"
 )
 
@@ -15,7 +14,7 @@ func TestOrderGetsOneInvoice(t *testing.T) {
 		if _, err := k.DB().Exec(tables); err != nil {
 			t.Fatal(err)
 		}
-		bus.Handle(k.Bus(), Orders, "billing", writeInvoice)
+		registerBilling(k.Bus())
 		k.Start()
 		k.Duplicate(1) // the next event arrives twice
 

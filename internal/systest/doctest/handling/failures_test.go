@@ -15,7 +15,7 @@ import (
 	"github.com/seambus/seambus/config"
 	"github.com/seambus/seambus/internal/testkit/await"
 	"github.com/seambus/seambus/internal/testkit/doctest"
-	"github.com/seambus/seambus/transport/memory"
+	"github.com/seambus/seambus/transport/sqllog"
 )
 
 const pageOfFailures = "../../../../docs/guide/failures.md"
@@ -58,7 +58,7 @@ func TestSettingsOfFailuresAreValid(t *testing.T) {
 	t.Parallel()
 	for _, block := range doctest.Blocks(t, pageOfFailures, "yaml") {
 		file := doctest.Read(t, "../adopting/seambus.yaml") + block
-		if _, err := config.Parse("seambus.yaml", []byte(file), config.WithDrivers(memory.Driver)); err != nil {
+		if _, err := config.Parse("seambus.yaml", []byte(file), config.WithDrivers(sqllog.Driver)); err != nil {
 			t.Error(err)
 		}
 	}

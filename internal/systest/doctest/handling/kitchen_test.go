@@ -47,6 +47,13 @@ func registerKitchen(b *bus.Bus) {
 		}))
 }
 
+// writeInvoice stands for the handler of the first page.
+func writeInvoice(context.Context, OrderPlaced) error { return nil }
+
+func registerBilling(b *bus.Bus) {
+	bus.Handle(b, Orders, "billing", writeInvoice, bus.Ignore[OrderChanged]())
+}
+
 func TestContract(t *testing.T) {
 	bustest.Contract(t, "contracts", Orders)
 }

@@ -1,6 +1,6 @@
 package testing_test
 
-// These tests are examples for users; docs/guide/testing.md links to them and shows some.
+// These tests are examples for users; docs/guide/testing.md links to them.
 
 import (
 	"context"

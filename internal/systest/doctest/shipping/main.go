@@ -1,4 +1,4 @@
-// Command billing is the second service of docs/guide/second-service.md.
+// Command shipping is the second service of docs/guide/second-service.md.
 package main
 
 import (
@@ -26,9 +26,9 @@ func (e OrderPlaced) PartitionKey() string { return e.OrderID }
 
 var Orders = event.NewTopic("orders", OrderPlaced{})
 
-func writeInvoice(ctx context.Context, e OrderPlaced) error {
-	log.Print("write the invoice of order ", e.OrderID)
-	_, err := inbox.Tx(ctx).ExecContext(ctx, `INSERT INTO invoices VALUES ($1)`, e.OrderID)
+func packParcel(ctx context.Context, e OrderPlaced) error {
+	log.Print("pack the parcel of order ", e.OrderID)
+	_, err := inbox.Tx(ctx).ExecContext(ctx, `INSERT INTO parcels VALUES ($1)`, e.OrderID)
 	return err
 }
 
@@ -43,9 +43,9 @@ func run(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if _, err := app.DB("main").ExecContext(ctx, `CREATE TABLE IF NOT EXISTS invoices (order_id VARCHAR(64))`); err != nil {
+	if _, err := app.DB("main").ExecContext(ctx, `CREATE TABLE IF NOT EXISTS parcels (order_id VARCHAR(64))`); err != nil {
 		return errors.Join(err, app.Close())
 	}
-	bus.Handle(app.Bus(), Orders, "billing", writeInvoice)
+	bus.Handle(app.Bus(), Orders, "shipping", packParcel)
 	return app.Run(ctx) // until Ctrl-C
 }

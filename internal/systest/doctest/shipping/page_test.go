@@ -37,16 +37,16 @@ func TestPageShowsTheWholeProgram(t *testing.T) {
 	}
 }
 
-func TestBillingGetsAnOrderThatWasPlacedBeforeItsStart(t *testing.T) {
+func TestShippingGetsAnOrderThatWasPlacedBeforeItsStart(t *testing.T) {
 	page, err := filepath.Abs(page)
 	must(t, err)
-	files := doctest.Blocks(t, page, "yaml")
+	shopFile := doctest.Read(t, "../adopting/seambus.yaml")
 	t.Chdir(t.TempDir())
 	// Both services run in this process, so they share a working directory.
-	must(t, os.Mkdir("services", 0o700))
-	t.Chdir("services")
-	must(t, os.WriteFile("shop.yaml", []byte(files[0]), 0o600))
-	must(t, os.WriteFile("seambus.yaml", []byte(files[1]), 0o600))
+	must(t, os.Mkdir("shop", 0o700))
+	t.Chdir("shop")
+	must(t, os.WriteFile("shop.yaml", []byte(shopFile), 0o600))
+	must(t, os.WriteFile("seambus.yaml", []byte(doctest.Blocks(t, page, "yaml")[0]), 0o600))
 	log := doctest.Log(t)
 	start := func(run func(context.Context) error) {
 		ended := make(chan error, 1)
@@ -58,9 +58,16 @@ func TestBillingGetsAnOrderThatWasPlacedBeforeItsStart(t *testing.T) {
 	must(t, err)
 	start(shop.Run)
 	box := shop.Outbox("default")
-	must(t, box.InTx(t.Context(), func(tx *sql.Tx) error { return box.Record(t.Context(), tx, Orders, OrderPlaced{"8"}) }))
+	place := func(id string) {
+		must(t, box.InTx(t.Context(), func(tx *sql.Tx) error { return box.Record(t.Context(), tx, Orders, OrderPlaced{id}) }))
+	}
+	awaitParcel := func(id string) {
+		await.That(t, "shipping packs order "+id, func() bool { return strings.Contains(log.String(), "parcel of order "+id) })
+	}
+	place("7")
 	start(run)
-
-	await.That(t, "billing writes the invoice", func() bool { return strings.Contains(log.String(), "write the invoice") })
-	doctest.Outputs(t, page, doctest.Lines(log.String(), "write the invoice"))
+	awaitParcel("7")
+	place("8")
+	awaitParcel("8")
+	doctest.Outputs(t, page, doctest.Lines(log.String(), "pack the parcel"))
 }
