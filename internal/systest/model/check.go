@@ -10,7 +10,7 @@ import (
 // Promise is one of the six promises.
 type Promise int
 
-// The promises have the numbers that docs/reference/guarantees.md gives them.
+// The promises have the numbers that docs/contributing/testing.md gives them.
 const (
 	OneState Promise = iota + 1
 	InOrder
