@@ -86,7 +86,7 @@ func (s *Eraser) causesOfEvent(ctx context.Context, tx *sql.Tx, p *Parked, r Rec
 	}
 	for _, detail := range details {
 		if parts := strings.SplitN(detail, ": ", 3); len(parts) == 3 {
-			causes = append(causes, causeOf(p.Group, p.Topic, p.Type, parts[1], parts[2]), formerCauseOf(p.Group, p.Topic, p.Type, parts[1], parts[2]))
+			causes = append(causes, causesOf(p.Group, p.Topic, p.Type, parts[1], parts[2])...)
 		}
 	}
 	err = s.Rows(ctx, tx, func(rows *sql.Rows) error {
