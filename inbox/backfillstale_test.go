@@ -46,7 +46,7 @@ func (b *bundle) wantDropped(t *testing.T, ids ...string) {
 	t.Helper()
 	b.wantStale(t, "") // they are expected, so they raise no alert
 	for _, id := range ids {
-		if h, err := b.in.HandledByID(t.Context(), id); err != nil || len(h) != 1 || !h[0].Dropped {
+		if h, err := b.in.Records(t.Context(), id); err != nil || len(h.Handled) != 1 || !h.Handled[0].Dropped {
 			t.Errorf("%s is recorded as %+v, %v, want dropped", id, h, err)
 		}
 	}
