@@ -17,7 +17,7 @@ import (
 // [Inbox] embeds an Operator, so call the methods on the inbox: in.Redrive(ctx, order). Give a tool
 // &in.Operator if it needs nothing else. Only [New] makes a usable Operator; do not copy it.
 //
-//   - Find dead letters: [Operator.Parked], [Operator.Causes].
+//   - Find dead letters: [Operator.Parked], [Operator.Causes], [Operator.Select].
 //   - Decide about them: [Operator.Redrive], [Operator.Discard].
 //   - End the wait for a retry: [Operator.TryNow], [Operator.GiveUp].
 //   - Stop a subscription: [Operator.Pause], [Operator.Resume].
