@@ -61,7 +61,6 @@ func (b *Bus) startBackground(ctx context.Context, hold func(topic string) error
 		}
 	}
 	b.host.ShareRates(start)
-	b.startHeartbeats(ctx, bg)
 	return bg
 }
 

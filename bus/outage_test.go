@@ -151,7 +151,7 @@ func TestEventsWaitForOneProbeWhileTheInboxIsAwayOnEachServer(t *testing.T) {
 			t.Fatal(err)
 		}
 		var log await.Buffer
-		b := newBus(t, newMemory(t), bus.WithInbox(in), bus.WithHeartbeat(), bus.WithLogger(slog.New(slog.NewTextHandler(&log, nil))),
+		b := newBus(t, newMemory(t), bus.WithInbox(in), bus.WithLogger(slog.New(slog.NewTextHandler(&log, nil))),
 			bus.WithRetry(middleware.RetryPolicy{MaxAttempts: 1, InitialDelay: time.Hour, MaxDelay: time.Hour}))
 		for _, group := range groups {
 			bus.Handle(b, orders(), group, func(context.Context, placed) error { return nil }, bus.Ignore[delivered]())

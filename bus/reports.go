@@ -7,7 +7,6 @@ import (
 
 	"github.com/seambus/seambus/internal/broker"
 	"github.com/seambus/seambus/internal/consume"
-	"github.com/seambus/seambus/internal/private"
 	"github.com/seambus/seambus/transport"
 )
 
@@ -19,8 +18,12 @@ func (b *Bus) startReports(ctx context.Context, wg *sync.WaitGroup) {
 		var all []consume.Reporter
 		for _, s := range b.effective {
 			if s.Settings.Inbox == in {
-				attached, all = s.Attached, append(all, s.Reporter(version()))
-				wg.Go(func() { reportStalls(ctx, s, b.transportOf(s)) })
+				r, t := s.Reporter(version()), b.transportOf(s)
+				if t.Broker() != nil {
+					r.Local = t
+				}
+				attached, all = s.Attached, append(all, r)
+				wg.Go(func() { reportStalls(ctx, s, t) })
 			}
 		}
 		wg.Go(func() { attached.Report(ctx, all) })
@@ -49,17 +52,5 @@ func reportStalls(ctx context.Context, s *subscription, t broker.Transport) {
 			}
 		}
 		s.Monitor().SetBrokerStall(cause)
-	}
-}
-
-func (b *Bus) startHeartbeats(ctx context.Context, bg *background) {
-	for _, s := range b.effective {
-		var local transport.Inspector
-		if t := b.transportOf(s); t.Broker() != nil && t.Can(broker.Inspect) {
-			local = t
-		}
-		if in := s.Settings.Inbox; in != nil && b.config.heartbeat {
-			bg.wg.Go(func() { private.Of(in).Heartbeat(ctx, in, s.Topic.Name(), s.Group, local) })
-		}
 	}
 }

@@ -21,6 +21,8 @@ import (
 const (
 	firstReport = 2 * time.Second
 	reportEvery = 10 * time.Second
+	// leaveTimeout limits how long the removal delays a shutdown.
+	leaveTimeout = time.Second
 )
 
 // Report implements [consume.Inbox].
@@ -34,19 +36,19 @@ func (a *attached) Report(ctx context.Context, all []consume.Reporter) {
 		turn = make(queue, 1)
 	}
 	var wg sync.WaitGroup
-	var first *report
-	for _, of := range all {
-		r := &report{Reporter: of, in: a.in, table: table, turn: turn, process: process, sub: store.Subscription{Group: of.Group, Topic: of.Topic}}
+	renews := !quiet.NewWatch(ctx, a.in.db).SkipsRenewal()
+	for i, of := range all {
+		r := &report{Reporter: of, in: a.in, table: table, turn: turn, process: process, renews: renews}
+		r.sub = store.Subscription{Group: of.Group, Topic: of.Topic}
 		reports[r.sub] = r
-		if first == nil {
-			first = r
-			r.renews = a.in.store.Shared()
+		if i == 0 && renews {
+			r.renewed = all
+			wg.Go(func() { r.renew(ctx) })
+		}
+		if i == 0 && a.in.store.Shared() {
+			wg.Go(func() { a.in.followDatabase(ctx, all, r) })
 		}
 		wg.Go(func() { r.run(ctx) })
-	}
-	if first != nil && first.renews {
-		wg.Go(func() { first.renew(ctx) })
-		wg.Go(func() { a.in.followDatabase(ctx, all, first) })
 	}
 	a.in.answerRollCalls(ctx, table, process, reports)
 	wg.Wait()
@@ -114,7 +116,9 @@ type report struct {
 	turn    queue
 	sub     store.Subscription
 	process string
-	renews  bool // it is written regularly, so that the status can name a process without its database
+	renews  bool // the process writes one of its reports regularly, so that operators see that it runs
+	// renewed is set in that report. It has all subscriptions of the process.
+	renewed []consume.Reporter
 
 	outdated atomic.Bool // the table does not have the summary of a healthy process
 	denied   atomic.Bool // the latest write lacked a right
@@ -135,7 +139,7 @@ func (r *report) run(ctx context.Context) {
 	if r.denied.Load() {
 		return
 	}
-	last, cancel := context.WithTimeout(context.WithoutCancel(ctx), lastBeatTimeout)
+	last, cancel := context.WithTimeout(context.WithoutCancel(ctx), leaveTimeout)
 	defer cancel()
 	if leave, ok := r.in.queue.await(last); ok {
 		defer leave()
@@ -145,10 +149,8 @@ func (r *report) run(ctx context.Context) {
 
 // renew has the report written regularly, until ctx ends.
 func (r *report) renew(ctx context.Context) {
-	for hints := quiet.NewWatch(ctx, r.in.db); sleep(ctx, store.RenewEvery); {
-		if !hints.SkipsPoll() {
-			r.writeAgain()
-		}
+	for sleep(ctx, store.RenewEvery) {
+		r.writeAgain()
 	}
 }
 
@@ -183,7 +185,7 @@ func (r *report) write(ctx context.Context) (healthy bool) {
 	if state = r.Snapshot(); state.Healthy() && !r.outdated.Load() {
 		return true
 	}
-	state.Renewed = r.renews
+	state.Renews, state.Renewed, state.Lags = r.renews, r.renewed != nil, localLags(ctx, r.renewed)
 	erased, err := table.Report(ctx, r.sub, r.process, &state, !r.joined)
 	for _, e := range erased {
 		r.Erased(e)
@@ -197,10 +199,24 @@ func (r *report) write(ctx context.Context) (healthy bool) {
 	return state.Healthy()
 }
 
+// localLags returns [consume.Snapshot.Lags]. After an error the lag is unknown.
+func localLags(ctx context.Context, all []consume.Reporter) map[string]consume.Lag {
+	lags := make(map[string]consume.Lag)
+	for _, of := range all {
+		if of.Local == nil {
+			continue
+		}
+		if state, err := of.Local.Inspect(ctx, of.Topic, of.Group); err == nil && state.Lag >= 0 {
+			lags[of.Topic+"/"+of.Group] = consume.Lag{Events: state.Lag, Oldest: state.Oldest}
+		}
+	}
+	return lags
+}
+
 // connect waits for the report's turn. A full pool is no loss of the database, so the report that shows the
 // process to the status then takes a connection outside the pool.
 func (r *report) connect(ctx context.Context) (_ *store.Summaries, leave func(), ok bool) {
-	if r.renews {
+	if r.renewed != nil && r.in.store.Shared() {
 		if outside := dbpool.Of(r.in.db).Outside(ctx); outside != nil {
 			return store.NewSummaries(outside, r.in.store.Dialect), func() { _ = outside.Close() }, true // the write has ended
 		}

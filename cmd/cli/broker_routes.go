@@ -72,7 +72,7 @@ func orInService(t transport.Transport, closeIt func() error, err error) (transp
 }
 
 // inService stands for a broker in the service's own process. It hides the abilities of memory, because
-// only heartbeats tell about its groups.
+// only the summaries in the inbox tell about its groups.
 type inService struct{ transport.Transport }
 
 // groupsOn checks that a transport answers, and returns its groups if it can list them.

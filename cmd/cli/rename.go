@@ -231,7 +231,7 @@ func (r *rename) refusals(from, to *inboxstore.GroupRecords, topics []string) []
 		if r.cfg != nil && r.cfg.Route(topic).From != "" {
 			all = append(all, "topic "+topic+" is in a change of broker: finish that first")
 		}
-		if from.Topics[topic].Lives || r.broker[topic].members > 0 {
+		if from.Topics[topic].Members > 0 || r.broker[topic].members > 0 {
 			running = append(running, topic)
 		}
 	}
@@ -249,7 +249,7 @@ func (r *rename) doubts(from *inboxstore.GroupRecords, topics []string) []string
 	}
 	for _, topic := range topics {
 		inInbox, onBroker := from.Topics[topic], r.broker[topic]
-		if inInbox.Lives || onBroker.members > 0 { // it is a refusal
+		if inInbox.Members > 0 || onBroker.members > 0 { // it is a refusal
 			continue
 		}
 		for _, host := range inInbox.Hosts {

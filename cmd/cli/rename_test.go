@@ -58,14 +58,13 @@ func TestRenameChangesNothingUnlessItIsSafe(t *testing.T) {
 	testlevel.Long(t)
 	t.Parallel()
 	const (
-		beat       = `INSERT INTO seambus_members VALUES ('mail', 'orders', 'm', {later 3600000000}, -1, -1)`
-		noBeat     = `DELETE FROM seambus_members`
+		lives      = `UPDATE seambus_rates SET shares = '{"p": {"until": "2999-01-01T00:00:00Z", "renewal": {"at": "2999-01-01T00:00:00Z"}}}'`
+		unreported = `DELETE FROM seambus_rates`
 		onBroker   = `INSERT INTO seambus_log_groups (topic, grp, seen_at) VALUES ('orders', 'mail', {now})`
 		member     = `INSERT INTO seambus_log_members VALUES ('orders', 'mail', 'm', {later 3600000000})`
 		memory     = "transport: memory"
 		twoBrokers = "transport: a\ntransports: {a: memory, b: 'sql://main'}\ntopics: {orders: {transport: b, from: a}}"
-		// This is the key of the summaries of mail on orders.
-		killed = `INSERT INTO seambus_rates VALUES ('fdd6ddde1eed6456adb01e9ae7904da4/failing', 1, '{"p": {"member": {"host": "web-1"}, "until": "2999-01-01T00:00:00Z"}}')`
+		killed     = `UPDATE seambus_rates SET shares = '{"p": {"member": {"host": "web-1"}, "until": "2999-01-01T00:00:00Z"}}'`
 	)
 	for name, c := range map[string]struct {
 		given            []string // statements
@@ -73,18 +72,18 @@ func TestRenameChangesNothingUnlessItIsSafe(t *testing.T) {
 		code             int
 		says             string
 	}{
-		"a group whose heartbeat has ended": {transport: memory, says: "seambus_inbox    1"},
+		"a group whose process has ended":   {transport: memory, says: "seambus_inbox    1"},
 		"a dry run":                         {flags: "--dry-run", says: "would get the name letters"},
-		"a heartbeat":                       {given: []string{noBeat, beat}, flags: "--force", code: exitFailed, says: "a process of it reads orders"},
-		"a heartbeat in a dry run":          {given: []string{noBeat, beat}, flags: "--dry-run", code: exitFailed, says: "seambus_inbox"},
+		"a live process":                    {given: []string{lives}, flags: "--force", code: exitFailed, says: "a process of it reads orders"},
+		"a live process in a dry run":       {given: []string{lives}, flags: "--dry-run", code: exitFailed, says: "seambus_inbox"},
 		"a member on the broker":            {given: []string{onBroker, member}, flags: "--force", code: exitFailed, says: "a process of it reads orders"},
 		"a killed process":                  {given: []string{killed}, code: exitUnknown, says: "web-1 has not reported its end"},
 		"a killed process with --force":     {given: []string{killed}, flags: "--force", says: "web-1 has not reported its end"},
 		"a broker that cannot be read":      {transport: "transport: 'sql://main?prefix=none'", code: exitUnknown, says: "on the broker are unknown"},
-		"a router on a broker in a process": {given: []string{noBeat}, transport: memory, code: exitUnknown, says: "Neither the inbox nor a broker"},
-		"a router unknown to the broker":    {given: []string{noBeat}, code: exitUnknown, says: "Neither the inbox nor a broker"},
-		"a router that the broker knows":    {given: []string{noBeat, onBroker}, says: "--topic orders --group mail --discard"},
-		"a group without topics":            {given: []string{noBeat, `UPDATE seambus_inbox SET topic = ''`}, code: exitUnknown, says: "knows no topic"},
+		"a router on a broker in a process": {given: []string{unreported}, transport: memory, code: exitUnknown, says: "Neither the inbox nor a broker"},
+		"a router unknown to the broker":    {given: []string{unreported}, code: exitUnknown, says: "Neither the inbox nor a broker"},
+		"a router that the broker knows":    {given: []string{unreported, onBroker}, says: "--topic orders --group mail --discard"},
+		"a group without topics":            {given: []string{unreported, `UPDATE seambus_inbox SET topic = ''`}, code: exitUnknown, says: "knows no topic"},
 		"a new name with records": {
 			given: []string{`INSERT INTO seambus_rates VALUES ('letters', 1, '{}')`}, flags: "--force", code: exitFailed, says: "letters already has records",
 		},
@@ -94,7 +93,7 @@ func TestRenameChangesNothingUnlessItIsSafe(t *testing.T) {
 		"a saga with instances": {
 			given: []string{`INSERT INTO seambus_sagas VALUES ('1', 'mail', 'open', '{}', '{}', 0, 0, 0)`}, flags: "--force", code: exitFailed, says: "it is a saga",
 		},
-		"a saga with deadlines": {given: []string{`UPDATE seambus_members SET topic = 'mail-deadlines'`}, code: exitFailed, says: "it is a saga"},
+		"a saga with deadlines": {given: []string{`UPDATE seambus_inbox SET topic = 'mail-deadlines'`}, code: exitFailed, says: "it is a saga"},
 		"a backfill": {
 			given: []string{`INSERT INTO seambus_held (grp, topic, partition_key, state, since) VALUES ('mail', 'orders', '', 'replay', 0)`},
 			flags: "--force", code: exitFailed, says: "backfill or repair is not finished",
@@ -133,11 +132,11 @@ func TestRenameChangesNothingUnlessItIsSafe(t *testing.T) {
 	}
 }
 
-// stoppedMail has one id of the group mail, and a heartbeat that has ended.
+// stoppedMail has one id of the group mail, and the row of its summaries, which the last process has left.
 func stoppedMail(t *testing.T) *renaming {
 	r := newRenaming(t, dialecttest.SQLite(t))
 	r.d.Exec(t, r.db, `INSERT INTO seambus_inbox (grp, source, event_id, topic, partition_key, handled_at) VALUES ('mail', 'shop', '1', 'orders', '41', {now})`)
-	r.d.Exec(t, r.db, `INSERT INTO seambus_members VALUES ('mail', 'orders', 'm', 0, -1, -1)`)
+	r.d.Exec(t, r.db, `INSERT INTO seambus_rates VALUES ('fdd6ddde1eed6456adb01e9ae7904da4/failing', 1, '{}')`)
 	return r
 }
 

@@ -37,7 +37,7 @@ func (r *runbook) firstStart() {
 	r.ask("the consumer's first start", "dead")
 }
 
-// neverRan returns the alarms for a new group. On SQS its members are unknown until the first heartbeat.
+// neverRan returns the alarms for a new group. On SQS its members are unknown until the first report.
 func (r *runbook) neverRan() []alarm {
 	if strings.Contains(r.files["billing"]["transport"], "sqs://") {
 		return nil

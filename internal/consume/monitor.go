@@ -8,6 +8,7 @@ import (
 	"github.com/seambus/seambus/internal/events/metadata"
 	"github.com/seambus/seambus/internal/flow/standby"
 	"github.com/seambus/seambus/internal/safetext/errtext"
+	"github.com/seambus/seambus/transport"
 )
 
 // A process knows things about a subscription that no table and no broker shows. A [Monitor] collects
@@ -73,8 +74,17 @@ type Snapshot struct {
 	// tried during an outage.
 	Failing []Failing
 	More    bool
-	// Renewed is true if the process writes this report regularly, also while it is healthy.
-	Renewed bool
+	// Renews is true if the process writes one of its reports regularly, also while it is healthy. Renewed
+	// is true in that report.
+	Renews, Renewed bool
+	// Lags is set in that report too. It has each subscription with [Reporter.Local], as topic/group.
+	Lags map[string]Lag
+}
+
+// Lag is the backlog of a subscription on a broker that only its process can ask.
+type Lag struct {
+	Events int64         `json:"events"`
+	Oldest time.Duration `json:"oldest"`
 }
 
 // Healthy reports whether s has nothing to tell but the settings.
@@ -86,6 +96,8 @@ type Reporter struct {
 
 	Topic, Group string
 	Snapshot     func() Snapshot
+	// Local is the broker if it runs in this process, and otherwise nil.
+	Local transport.Inspector
 	// Standby is set by the inbox while it is without its database.
 	Standby *standby.Signal
 }

@@ -104,11 +104,10 @@ func (d Schema) featureNeeds(set string, use Use) []featureNeed {
 			{need{"seambus_retentions", "topic", "riu"}, BeginsWithNew, "bus.Watch and begin_with: new do not start, and other services do not see this inbox's retentions"},
 			{need{"seambus_past_keys", "topic", "rd"}, 0, backfill},
 			{need{"seambus_backfills", "topic", "r"}, 0, backfill},
-			{need{"seambus_members", "topic", "riud"}, 0, "the members of groups on SQS and memory are unknown"},
 			{need{"seambus_sagas", "state", "riud"}, 0, "the steps of sagas fail"},
 			{need{"seambus_routes", "topic", "riu"}, Routed, "groups wait if the service has named transports"},
 			{need{"seambus_handlers", "topic", "riu"}, 0, "a plain router refuses a topic with several handlers"},
-			{need{"seambus_rates", "grp", "riu"}, RateLimited, "a group with a rate limit does not start, status misses failing events, and a saga's deadlines may wait for an empty backlog"},
+			{need{"seambus_rates", "grp", "riu"}, RateLimited, "a group with a rate limit does not start, status misses failing events and members, and a saga's deadlines may wait for an empty backlog"},
 		}
 	case set == dialect.SetLog, set == dialect.SetRecurring, set == dialect.SetWatch:
 		return nil

@@ -27,6 +27,8 @@ type Service struct { //nolint:recvcheck // WithBroker returns a changed copy
 	Inbox             *Inbox  // may be nil
 	Log               *Tables // of the transport sql; may be nil
 	Broker            *Broker // may be nil
+	// InProcess is true if the broker runs in the service's process, so that Broker is nil.
+	InProcess bool
 	// Routes has the transports by topic, if they have names. The empty name stands for all other topics.
 	Routes map[string]broker.Route
 }

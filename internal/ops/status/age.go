@@ -114,7 +114,7 @@ func (w *Watcher) readAges(ctx context.Context, facts []Facts) {
 			a := f.activity(sub)
 			q := question{groupOf{sub, s}, f.Broker.Groups, cmp.Or(a, new(inbox.Activity)).LastHandled, settings, producers}
 			switch {
-			case s.Broker == nil && a != nil && a.Reported != nil && *a.Reported == transport.GroupState{}:
+			case s.InProcess && a != nil && a.Reported != nil && a.Reported.Members == 0:
 				f.Broker.Groups[sub] = GroupFacts{GroupState: unpublished(ctx, s, sub.Topic)}
 			case !asked || g.Err != nil || g.MovedTo != "", g.Lag < 0 && a != nil && a.Reported != nil && a.Reported.Lag >= 0:
 			case g.Lag != 0 && g.Oldest < 0, g.Copies != noCopies:

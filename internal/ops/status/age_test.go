@@ -68,7 +68,7 @@ func withShop(t *testing.T, before int, fn func(s *shop)) {
 
 // serve starts a group, and takes a second.
 func (s *shop) serve(group string) (stop func()) {
-	b, err := bus.New(s.tr, bus.WithInbox(s.in), bus.WithHeartbeat())
+	b, err := bus.New(s.tr, bus.WithInbox(s.in))
 	must(s.t, err)
 	bus.Handle(b, event.NewTopic("orders", placed{}), group, func(context.Context, placed) error {
 		if s.fails.Load() {
@@ -122,8 +122,8 @@ INSERT INTO seambus_outbox (seq, event_id, topic, type, created_at, published_at
 // want checks a reading at this lag. Its first problem must have the text.
 func (s *shop) want(lag int64, want, text string) {
 	s.t.Helper()
-	if s.broker.lag = lag; lag == noCount { // the heartbeats of such a group have no lag either
-		s.exec(`UPDATE seambus_members SET behind = -1, oldest = -1`)
+	if s.broker.lag = lag; lag == noCount { // the reports of such a group have no lag either
+		s.exec(`UPDATE seambus_rates SET shares = replace(shares, '"lags"', '"none"')`)
 	}
 	r := s.watcher.Look(s.t.Context())
 	if got := summary(r); got != want || text != "" && !strings.Contains(r.Problems[0].Text, text) {

@@ -105,8 +105,8 @@ func (f *Facts) beforeChange(ctx context.Context, s *fleet.Service, sub transpor
 // runs no statement if the file's broker shows that all is well.
 func (f *Facts) movedTo(ctx context.Context, s *fleet.Service, sub transport.Subscription, g *GroupFacts) string {
 	a := f.activity(sub)
-	beats := a != nil && a.Reported != nil && a.Reported.Members > 0
-	deserted := g.Members == 0 || g.Members < 0 && (g.Lag != 0 || g.Missing != "" || !beats)
+	renews := a != nil && a.Reported != nil && a.Reported.Members > 0
+	deserted := g.Members == 0 || g.Members < 0 && (g.Lag != 0 || g.Missing != "" || !renews)
 	runs := len(f.Failing[sub].Members) > len(f.Failing[sub].Silent)
 	if f.Transports == nil || !deserted || !runs {
 		return ""

@@ -35,7 +35,7 @@ func TestAGroupInAChangeIsJudgedOnTheBrokersThatItReads(t *testing.T) {
 	beats, ended := &state{Lag: -1, Oldest: -1, Members: 2}, &state{Lag: -1, Oldest: -1}
 	for name, c := range map[string]struct {
 		onOld, onNew state
-		heartbeats   *state
+		reported     *state
 		before       bool
 		age          *Age
 		want         string
@@ -62,7 +62,7 @@ func TestAGroupInAChangeIsJudgedOnTheBrokersThatItReads(t *testing.T) {
 		}
 		g := GroupFacts{beforeChange: c.before, Age: c.age}
 		g.count(t.Context(), &fleet.Service{Broker: owned(router)}, mail, GroupFacts{})
-		f := Facts{Inbox: []inbox.Activity{{Subscription: inbox.Subscription{Topic: mail.Topic, Group: mail.Group}, Reported: c.heartbeats}}}
+		f := Facts{Inbox: []inbox.Activity{{Subscription: inbox.Subscription{Topic: mail.Topic, Group: mail.Group}, Reported: c.reported}}}
 		f.Broker.Groups = map[transport.Subscription]GroupFacts{mail: g}
 		if got := summary(Judge([]Facts{f}, time.Now())); got != c.want {
 			t.Errorf("%s: got %q, want %q", name, got, c.want)

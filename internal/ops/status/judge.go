@@ -187,7 +187,7 @@ func (g *Group) isNew() bool {
 	return g.declared && g.Inbox == nil && g.seenBy.HasInbox && g.seenBy.InboxErr == nil
 }
 
-// measure takes each figure from the best source: the broker, heartbeats, or outboxes and inbox.
+// measure takes each figure from the best source: the broker, the reports of processes, or outboxes and inbox.
 func (g *Group) measure(broker *GroupFacts, in *inbox.Activity) {
 	g.GroupState = broker.GroupState
 	if r := in.Reported; r != nil && g.Members < 0 && broker.MovedTo == "" {
@@ -300,7 +300,7 @@ func (g *Group) judgeGaps(in *inbox.Activity) {
 	case g.Lag < 0:
 		g.note(Unknown, "unknown", "Its lag is unknown: its transport cannot tell the lag, or its broker or its inbox was not read.")
 	case g.Members < 0:
-		g.note(Unknown, "unknown", "Its members are unknown. On this broker they need an inbox and bus.WithHeartbeat.")
+		g.note(Unknown, "unknown", "Its members are unknown. On this broker they need a bus with an inbox, and the rights on seambus_rates.")
 	case g.Oldest < 0:
 		g.note(Unknown, "unknown", strings.TrimSpace("The age of its events is unknown. "+g.ageDoubt))
 	case in.Partial && g.Level == Fine:

@@ -64,7 +64,7 @@ func TestNoProgressInTheInboxIsCriticalUnlessEventsWaitOnPurpose(t *testing.T) {
 				tr, orders := memory.New(), event.NewTopic("orders", placed{})
 				defer tr.Close()
 				hourly := middleware.RetryPolicy{InitialDelay: time.Hour, MaxDelay: time.Hour, Jitter: func() float64 { return 1 }}
-				b, err := bus.New(tr, bus.WithInbox(in), bus.WithHeartbeat(), bus.WithRetry(hourly))
+				b, err := bus.New(tr, bus.WithInbox(in), bus.WithRetry(hourly))
 				must(t, err)
 				bus.Handle(b, orders, "mail", func(_ context.Context, e placed) error {
 					if e.Key == "good" {

@@ -14,6 +14,7 @@ import (
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/inbox"
 	"github.com/seambus/seambus/internal/broker"
+	"github.com/seambus/seambus/internal/consume"
 	"github.com/seambus/seambus/internal/db/dialect"
 	"github.com/seambus/seambus/internal/ops/fleet"
 	"github.com/seambus/seambus/internal/private"
@@ -115,14 +116,19 @@ func TestEventsThatWaitInTheInboxCountAsLag(t *testing.T) {
 		defer tr.Close()
 		ctx, stop := context.WithCancel(t.Context())
 		defer stop()
-		go private.Of(in).Heartbeat(ctx, in, "orders", "mail", tr)
+		attachment, _, err := private.Of(in).Attach(in, "orders", transport.SubscriberConfig{Group: "mail"}, consume.Types{})
+		must(t, err)
+		go attachment.Inbox.Report(ctx, []consume.Reporter{{
+			Monitor: consume.NewMonitor(), Topic: "orders", Group: "mail", Local: tr,
+			Snapshot: func() consume.Snapshot { return consume.Snapshot{} },
+		}})
 		synctest.Wait()
 		msg := (&event.Envelope{ID: "1", Source: "shop", Type: "order.placed", PartitionKey: "41"}).Message()
 		msg.SetContext(transport.WithDelivery(ctx, &transport.Delivery{Topic: "orders", Group: "mail", Key: "41"}))
 		if parked, err := in.Delay(msg, time.Hour); !parked {
 			t.Fatal(err)
 		}
-		w := NewWatcher([]fleet.Service{{Inbox: fleet.InboxOf(in)}})
+		w := NewWatcher([]fleet.Service{{Inbox: fleet.InboxOf(in), InProcess: true}})
 		after := func(d time.Duration, want string) {
 			t.Helper()
 			await.Virtual(d)
@@ -136,7 +142,8 @@ func TestEventsThatWaitInTheInboxCountAsLag(t *testing.T) {
 			t.Fatal(err)
 		}
 		after(4*time.Minute, "critical stalled {2 8m0s 1}")
-		tr.Close() // now heartbeats fail, like those of a killed process
+		_, err = in.DB().Exec(`CREATE TRIGGER killed BEFORE UPDATE ON seambus_rates BEGIN SELECT RAISE(FAIL, 'killed'); END`)
+		must(t, err)
 		after(90*time.Second, "critical stopped {1 9m30s 0}")
 		stop()
 		synctest.Wait()

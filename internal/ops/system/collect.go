@@ -243,10 +243,7 @@ func (c *collector) readInbox(ctx context.Context) error {
 		}
 		_, sub.Known = activities[sub.Subscription]
 		sub.Processes = len(reported[stored].Members)
-		if a.Reported != nil { // a process that may not write its summary still has a heartbeat
-			sub.Processes = max(sub.Processes, a.Reported.Members)
-			sub.InMemory = a.Reported.Members > 0 && a.Reported.Lag >= 0
-		}
+		sub.InMemory = a.Reported != nil && a.Reported.Lag >= 0
 		if a.LastHandled.IsZero() && a.Waiting+a.Dead+a.Stale == 0 {
 			_, handled, err := inspector.LastHandled(ctx, stored)
 			if err != nil {

@@ -114,7 +114,7 @@ func (s *AttemptCounts) Forget(ctx context.Context, group, source, id string) er
 
 // runsSource returns the source of the rows that stand for runs of a subscription, and not for events. Their
 // count is zero, and updated_at is when they expire. They are in this table because each user of an inbox
-// may write to it; the rights for seambus_members are optional.
+// may write to it; the rights for seambus_rates are optional.
 func runsSource(topic string) string { return sourceFor("seambus:runs", topic) }
 
 // RenewRun stores that a run of a subscription lives for ttl more.

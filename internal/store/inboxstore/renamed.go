@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"github.com/seambus/seambus/internal/consume"
-	"github.com/seambus/seambus/internal/db/dbpool"
 	"github.com/seambus/seambus/internal/db/dialect"
 )
 
@@ -23,7 +22,7 @@ type Successor struct {
 // database. Call it before the retentions of own are stored, because a subscription is new until then.
 //
 // Services may share the tables. A group that has stored no service counts as one of this service,
-// unless heartbeats show that it runs.
+// unless its summaries show that it runs.
 func (in *Inspector) Successors(ctx context.Context, service string, own []Subscription) (found []Successor, _ error) {
 	services := make(map[Subscription]string)
 	var known []Subscription
@@ -64,22 +63,28 @@ func (in *Inspector) Predecessors(ctx context.Context, service string, sub Subsc
 		if s.Service != service || slices.Contains(kept, s.Old) {
 			continue
 		}
-		p, err := presence(ctx, in.run, in.db, Subscription{Group: s.Old, Topic: sub.Topic})
-		hidden := dialect.TroubleOf(err).HidesTable() // the rights to read both tables are optional
-		if err != nil && !hidden {
+		members, err := in.members(ctx, Subscription{Group: s.Old, Topic: sub.Topic})
+		if err != nil && !dialect.TroubleOf(err).HidesTable() { // the right to read summaries is optional
 			return nil, err
 		}
-		mayLive := hidden || len(p.Hosts) > 0 && !p.Beats
-		found = append(found, consume.Predecessor{Group: s.Old, Lives: p.Lives, MayLive: mayLive})
+		found = append(found, consume.Predecessor{Group: s.Old, Lives: members > 0, MayLive: members < 0})
 	}
 	return found, nil
 }
 
-// runs reports whether a subscription has a live heartbeat. It returns false if that cannot be read.
+// members counts the processes of a subscription. It returns -1 if their number is unknown.
+func (in *Inspector) members(ctx context.Context, sub Subscription) (int, error) {
+	all, err := readPresences(ctx, in.run, in.db)
+	if err != nil {
+		return -1, err
+	}
+	return all.Of(sub).Members, nil
+}
+
+// runs returns false if the summaries cannot be read.
 func (in *Inspector) runs(ctx context.Context, sub Subscription) bool {
-	members, err := dbpool.Collect(ctx, in.run, in.db, dbpool.Column[string],
-		`SELECT member_id FROM seambus_members WHERE grp = $1 AND topic = $2 AND expires_at > {now} LIMIT 1`, sub.Group, sub.Topic)
-	return err == nil && len(members) > 0
+	members, err := in.members(ctx, sub)
+	return err == nil && members > 0
 }
 
 // RenameAdvice is the remedy for a [Successor].

@@ -76,18 +76,6 @@ func (g *GroupRecords) Watches() bool { return g.Rows["seambus_watch_ends"] > 0 
 // InRouter reports whether a handler of a plain router has used the group.
 func (g *GroupRecords) InRouter() bool { return g.Rows["seambus_handlers"] > 0 }
 
-// Presence is what the inbox knows about the processes of a subscription.
-type Presence struct {
-	// Reports is true if a process has ever written a heartbeat or a summary. A plain router writes neither.
-	Reports bool
-	// Beats is true if a process has written a heartbeat.
-	Beats bool
-	// Lives is true if a heartbeat or the renewal of a summary is recent. Both expire after a crash.
-	Lives bool
-	// Hosts names the processes that have not removed their summary. They run, or were killed.
-	Hosts []string
-}
-
 // Read returns the records of a group.
 func (r *Renamer) Read(ctx context.Context, group string) (*GroupRecords, error) {
 	return r.read(ctx, r.db, group)
@@ -100,14 +88,14 @@ func (r *Renamer) read(ctx context.Context, q dialect.Querier, group string) (*G
 			return nil, fmt.Errorf("read %s: %w", table, err)
 		}
 	}
-	for topic := range g.Topics {
-		p, err := presence(ctx, r.run, q, Subscription{Group: group, Topic: topic})
-		if err != nil {
-			return nil, err
-		}
-		g.Topics[topic] = p
+	presences, err := readPresences(ctx, r.run, q)
+	if err != nil {
+		return nil, err
 	}
-	err := r.run.Row(ctx, q, `SELECT EXISTS (SELECT 1 FROM seambus_sagas WHERE saga = $1),
+	for topic := range g.Topics {
+		g.Topics[topic] = presences.Of(Subscription{Group: group, Topic: topic})
+	}
+	err = r.run.Row(ctx, q, `SELECT EXISTS (SELECT 1 FROM seambus_sagas WHERE saga = $1),
   EXISTS (SELECT 1 FROM seambus_held WHERE grp = $1 AND partition_key = $2)`, group, everyKey).Scan(&g.Saga, &g.Backfills)
 	if err != nil {
 		return nil, err
@@ -140,31 +128,6 @@ func (r *Renamer) count(ctx context.Context, q dialect.Querier, table, group str
 		}
 		return err
 	}, text, group)
-}
-
-func presence(ctx context.Context, run *dbpool.Runner, q dialect.Querier, sub Subscription) (p Presence, _ error) {
-	var left sql.NullInt64
-	err := run.Row(ctx, q, `SELECT {until max(expires_at)} FROM seambus_members WHERE grp = $1 AND topic = $2`, sub.Group, sub.Topic).Scan(&left)
-	if err != nil {
-		return p, err
-	}
-	p.Reports, p.Beats, p.Lives = left.Valid, left.Valid, left.Int64 > 0
-	err = run.Rows(ctx, q, func(rows *sql.Rows) error {
-		var text string
-		var micros int64
-		err := rows.Scan(&text, &micros)
-		now := dialect.Time(micros)
-		p.Reports = true
-		for process, part := range liveParts[summary](text, now) {
-			if part.Member != nil {
-				process = part.Member.Host
-			}
-			p.Hosts = append(p.Hosts, process)
-			p.Lives = p.Lives || part.Renewal != nil && now.Sub(part.Renewal.At) <= silentAfter
-		}
-		return err
-	}, `SELECT shares, `+dialect.NowMicros+` FROM seambus_rates WHERE grp = $1`, summaryKey(sub))
-	return p, err
 }
 
 // Rename is an operator's order to rename a group.

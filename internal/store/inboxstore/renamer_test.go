@@ -217,22 +217,29 @@ func TestRenameKeepsNotesAndDeletesSummaries(t *testing.T) {
 	})
 }
 
-func TestAProcessLivesWhileItRenewsItsSummary(t *testing.T) {
+func TestAProcessLivesWhileItRenewsOneOfItsSummaries(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		f := newRenameFixture(t, dialecttest.SQLite(t))
-		state := &consume.Snapshot{Member: consume.Member{Host: "web-1"}, Renewed: true}
-		_, err := NewSummaries(f.db, f.of).Report(t.Context(), Subscription{Group: "mail", Topic: "11"}, "process", state, true)
-		f.must(err)
-		for _, step := range []struct {
-			after time.Duration
-			lives bool
-		}{{49 * time.Second, true}, {2 * time.Second, false}} {
-			await.Virtual(step.after)
-			g, err := f.renamer(f.db).Read(t.Context(), "mail")
+		for topic, state := range map[string]*consume.Snapshot{
+			"11": {Member: consume.Member{Host: "web-1"}, Renews: true},
+			"22": {Member: consume.Member{Host: "web-1"}, Renews: true, Renewed: true},
+			"33": {Member: consume.Member{Host: "web-2"}}, // as the release writes it on SQLite
+		} {
+			_, err := NewSummaries(f.db, f.of).Report(t.Context(), Subscription{Group: "mail", Topic: topic}, state.Member.Host, state, true)
 			f.must(err)
-			if p := g.Topics["11"]; p.Lives != step.lives || !slices.Equal(p.Hosts, []string{"web-1"}) {
-				t.Errorf("after another %v: got %+v", step.after, p)
+		}
+		for _, step := range []struct {
+			after   time.Duration
+			members int
+		}{{89 * time.Second, 1}, {2 * time.Second, 0}} {
+			await.Virtual(step.after)
+			all, err := readPresences(t.Context(), f.renamer(f.db).run, f.db)
+			f.must(err)
+			for topic, want := range map[string]int{"11": step.members, "22": step.members, "33": -1} {
+				if p := all.Of(Subscription{Group: "mail", Topic: topic}); p.Members != want || len(p.Hosts) != 1 {
+					t.Errorf("topic %s after another %v: got %+v, want %d members and a host", topic, step.after, p, want)
+				}
 			}
 		}
 	})

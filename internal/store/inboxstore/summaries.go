@@ -25,7 +25,7 @@ const (
 	rollCallLasts = 3 * RollCallEvery
 	healthyLasts  = 50 * 365 * 24 * time.Hour
 
-	// RenewEvery is how often a process on a database server renews one of its summaries.
+	// RenewEvery is how often a process renews one of its summaries.
 	RenewEvery = 20 * time.Second
 	// silentAfter allows for one renewal that fails. silentFor limits how long a killed process is named.
 	silentAfter = 50 * time.Second
@@ -39,8 +39,9 @@ const (
 // that starts calls the roll: it lets the summaries of the others expire soon. Those that still run notice
 // this, and write again. The same cures a restore.
 //
-// On a server each process renews one summary. If that ends, the process is silent: it has lost the database,
-// or was killed. The table cannot show which, so a roll call also ends the time in which it is named.
+// Each process renews one summary, which shows that it runs; see [Presences]. If that ends on a server, the
+// process is silent: it has lost the database, or was killed. The table cannot show which, so a roll call also
+// ends the time in which it is named.
 type Summaries struct {
 	db  *sql.DB
 	run *dbpool.Runner
@@ -58,7 +59,8 @@ type summary struct {
 	// Member is nil in a summary of the first format.
 	Member *consume.Member `json:"member,omitempty"`
 	Until  time.Time       `json:"until"`
-	// Renewal is set in the summary that the process renews.
+	// Renews is true if the process renews one of its summaries. Renewal is set in that one.
+	Renews  bool     `json:"renews,omitempty"`
 	Renewal *renewal `json:"renewal,omitempty"`
 }
 
@@ -66,6 +68,8 @@ type renewal struct {
 	At time.Time `json:"at"`
 	// Until is the end of the time in which the process is named if it is silent.
 	Until time.Time `json:"until"`
+	// Lags are those of [consume.Snapshot].
+	Lags map[string]consume.Lag `json:"lags,omitempty"`
 }
 
 // Expiry implements [Part].
@@ -140,10 +144,12 @@ func (s summary) without(e consume.Example) summary {
 	return s
 }
 
+const summarySuffix = "/failing"
+
 // summaryKey is not the name of a group, and fits the column whatever the names are.
 func summaryKey(sub Subscription) string {
 	sum := sha256.Sum256([]byte(sub.Group + "\x00" + sub.Topic))
-	return hex.EncodeToString(sum[:16]) + "/failing"
+	return hex.EncodeToString(sum[:16]) + summarySuffix
 }
 
 func (s *Summaries) row(sub Subscription) Parts[summary] {
@@ -181,7 +187,7 @@ func (s *Summaries) Report(
 			}
 		}
 		if state.Renewed {
-			own.Renewal = &renewal{At: now, Until: now.Add(silentFor)}
+			own.Renewal = &renewal{At: now, Until: now.Add(silentFor), Lags: state.Lags}
 		}
 		ahead := time.Until(now)
 		own.shift(ahead - shifted)
@@ -197,7 +203,7 @@ func summaryOf(sub Subscription, state *consume.Snapshot) summary {
 	for i := range state.Failing {
 		each.Causes = append(each.Causes, failureOf(sub, &state.Failing[i]))
 	}
-	own := summary{Failing: Failing{More: state.More}, Member: &state.Member}
+	own := summary{Failing: Failing{More: state.More}, Member: &state.Member, Renews: state.Renews}
 	if own.Add(each); len(own.Causes) > mostCauses {
 		own.Failing = Failing{Causes: own.Causes[:mostCauses], More: true}
 	}
@@ -278,7 +284,7 @@ func (s *Summaries) Reported(ctx context.Context, subs []Subscription) (map[Subs
 		var sum Reported
 		for process, part := range liveParts[summary](text, now) {
 			processes[sub] = append(processes[sub], process)
-			if r := part.Renewal; r != nil && part.Member != nil && now.Sub(r.At) > silentAfter && r.Until.After(now) {
+			if r := part.Renewal; r != nil && part.Member != nil && s.run.Shared() && now.Sub(r.At) > silentAfter && r.Until.After(now) {
 				silent[process] = Silent{Host: part.Member.Host, Since: r.At.Add(time.Since(now))}
 			}
 			if !part.memberUntil().After(now) {

@@ -2,7 +2,6 @@ package released_test
 
 import (
 	"database/sql"
-	"slices"
 	"testing"
 	"time"
 
@@ -18,7 +17,6 @@ func TestReleasedRetriesRepairsAndSnapshotsContinue(t *testing.T) {
 	eachDatabase(t, "operations", func(t *testing.T, db *sql.DB) {
 		s := newScene(t, db)
 		s.readRetentions(t)
-		s.readHeartbeat(t)
 		s.hurry(t)
 
 		// The snapshot has version 5, so an event with that version from before it is stale.
@@ -30,7 +28,7 @@ func TestReleasedRetriesRepairsAndSnapshotsContinue(t *testing.T) {
 			env.Time = notes.Past
 			check(t, s.log.Publisher().Publish("plain", env.Message()))
 		}
-		s.consume(t, s.log, notes.Plain, "search", bus.WithInbox(s.in), bus.WithHeartbeat(), bus.WithRateLimit(1000))
+		s.consume(t, s.log, notes.Plain, "search", bus.WithInbox(s.in), bus.WithRateLimit(1000))
 		s.await(t, arrived{"search": {"waiting": {1, 2}, "missed": {1}, "snapshot": {6}}})
 	})
 }
@@ -50,15 +48,6 @@ func (s *scene) readRetentions(t *testing.T) {
 	check(t, err)
 	if g := report.Groups; len(g) != 1 || g[0].Applied != 2 || g[0].Ignored != 1 || g[0].Status != verify.Complete {
 		t.Errorf("verify: %+v, want two applied events and an ignored one", report)
-	}
-}
-
-func (s *scene) readHeartbeat(t *testing.T) {
-	t.Helper()
-	all, err := s.in.Activities(t.Context())
-	check(t, err)
-	if !slices.ContainsFunc(all, func(a inbox.Activity) bool { return a.Group == "search" && a.Reported != nil }) {
-		t.Errorf("group search has no heartbeat: %+v", all)
 	}
 }
 

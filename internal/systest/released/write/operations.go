@@ -12,12 +12,12 @@ import (
 )
 
 // fillOperations writes what groups and operators store beside events. Group search has a rate
-// limit, a heartbeat, a finished backfill of a snapshot, an event that waits for a retry, and a
+// limit, a finished backfill of a snapshot, an event that waits for a retry, and a
 // repair that it has yet to handle. Group mail has ignored one event, and has a retention.
 var fillOperations = withService((*service).backfillSnapshot, (*service).delayAndIgnore, (*service).repair)
 
 func (s *service) search() (*bus.Bus, error) {
-	b, err := bus.New(s.log, bus.WithInbox(s.in), bus.WithHeartbeat())
+	b, err := bus.New(s.log, bus.WithInbox(s.in))
 	if err == nil {
 		handleNotes(b, notes.Plain, "search", bus.WithRateLimit(1000))
 	}
