@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/seambus/seambus/internal/db/dialect"
+	"github.com/seambus/seambus/internal/flow/clock"
 	"github.com/seambus/seambus/internal/flow/roster"
 	"github.com/seambus/seambus/internal/store/watchstore"
 	"github.com/seambus/seambus/internal/swap"
@@ -24,7 +25,7 @@ func WithRetired(topic, group string) Option {
 }
 
 // keptGroups returns the groups of a topic that cannot have been renamed. b.mu must be held.
-func (b *Bus) keptGroups(topic string) []string {
+func (b *execution) keptGroups(topic string) []string {
 	groups := []string{watchstore.Group(b.config.source)} // watchers may run only in other processes
 	for _, s := range b.effective {
 		if s.Topic.Name() == topic {
@@ -105,9 +106,7 @@ func (b *beginner) refuseRenamed(ctx context.Context) error {
 				"if %[2]s was renamed, move its records with `seambus inbox rename`; if it will not run again, add %[1]s/%[2]s to retired "+
 				"(bus.WithRetired); if another program has it, start that one first; see docs/operations/groups.md", b.Topic.Name(), old)
 		}
-		select {
-		case <-time.After(vanishedCheck):
-		case <-ctx.Done():
+		if !clock.Sleep(ctx, vanishedCheck) {
 			return ctx.Err()
 		}
 	}
@@ -177,9 +176,7 @@ func (b *beginner) confirm(ctx context.Context) error {
 		if joined || err != nil {
 			return nil
 		}
-		select {
-		case <-time.After(min(pause, 25*joinCheck)):
-		case <-ctx.Done():
+		if !clock.Sleep(ctx, min(pause, 25*joinCheck)) {
 			return nil
 		}
 	}

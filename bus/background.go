@@ -19,7 +19,7 @@ type background struct {
 	errs   []error
 }
 
-func (b *Bus) startBackground(ctx context.Context, hold func(topic string) error, failed chan<- error) *background {
+func (b *execution) startBackground(ctx context.Context, hold func(topic string) error, failed chan<- error) *background {
 	bg := new(background)
 	ctx, bg.cancel = context.WithCancel(ctx)
 	start := func(what string, run func(context.Context) error) {

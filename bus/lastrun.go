@@ -85,7 +85,7 @@ func (b *Bus) hasHandlers(topic string) bool {
 }
 
 // logLeftEvents warns of events that were accepted before the stop, and end with the transport.
-func (b *Bus) logLeftEvents(ctx context.Context) {
+func (b *execution) logLeftEvents(ctx context.Context) {
 	for _, s := range b.effective {
 		if s.copies() || !b.wouldLose(s.Topic.Name()) {
 			continue

@@ -46,7 +46,7 @@ type opening struct {
 }
 
 // open returns the members that are open after the first attempts. The opener is never nil.
-func (b *Bus) open(handlers, copiers *stage) (*opener, []*member, error) {
+func (b *execution) open(handlers, copiers *stage) (*opener, []*member, error) {
 	members := slices.Concat(handlers.members, copiers.members)
 	o := &opener{results: make(chan *opening, len(members))}
 	var open []*member
@@ -167,7 +167,7 @@ func (o *opener) hold(topic string) error {
 }
 
 // wakeRelays makes the relays publish the rows that they have held for a subscription.
-func (b *Bus) wakeRelays() {
+func (b *execution) wakeRelays() {
 	for _, box := range b.config.boxes {
 		outboxlink.Of(box).Wake()
 	}

@@ -12,7 +12,7 @@ import (
 
 // startReports lets each inbox store what its subscriptions do, until ctx ends. That is after the drain,
 // during which a slow call may still run.
-func (b *Bus) startReports(ctx context.Context, wg *sync.WaitGroup) {
+func (b *execution) startReports(ctx context.Context, wg *sync.WaitGroup) {
 	for _, in := range b.inboxes() {
 		var attached consume.Inbox
 		var all []consume.Reporter

@@ -10,7 +10,7 @@ import (
 )
 
 // checkSchedules returns the errors with which the schedules would end the bus just after its start.
-func (b *Bus) checkSchedules(ctx context.Context) error {
+func (b *execution) checkSchedules(ctx context.Context) error {
 	errs := []error{b.refuseTwins()}
 	for _, box := range slices.Concat(b.config.boxes, b.config.unrelayed) {
 		errs = append(errs, outboxlink.Of(box).CheckSchedules(ctx))
@@ -20,7 +20,7 @@ func (b *Bus) checkSchedules(ctx context.Context) error {
 
 // refuseTwins returns an error if two outboxes have a schedule whose events differ, and get the same ids.
 // Groups would handle only one of them. Equal events do no harm.
-func (b *Bus) refuseTwins() error {
+func (b *execution) refuseTwins() error {
 	boxes := slices.Concat(b.config.boxes, b.config.unrelayed)
 	if len(boxes) < 2 {
 		return nil

@@ -28,7 +28,7 @@ type stage struct {
 
 // newStage returns a stage with those members that copy events, or with the others. Its deliveries are
 // cancelled when live ends. No handler begins after running has ended.
-func (b *Bus) newStage(live, running context.Context, all []*member, copiers bool) *stage {
+func (b *execution) newStage(live, running context.Context, all []*member, copiers bool) *stage {
 	s := new(stage)
 	s.live, s.cut = context.WithCancel(live)
 	running, s.stop = context.WithCancel(running)

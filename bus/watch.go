@@ -138,14 +138,14 @@ func WithOneMachine() Option { return busOption(func(c *config) { c.oneMachine =
 
 // mayHaveOwnFiles reports whether the broker of s can divide its events among processes that do not share
 // an SQLite file. A broker in a database is probably in the same file.
-func (b *Bus) mayHaveOwnFiles(s *subscription) bool {
+func (b *execution) mayHaveOwnFiles(s *subscription) bool {
 	caps := b.transportOf(s).Capabilities()
 	return caps.Durable && !caps.InDatabase && !b.config.oneMachine
 }
 
 // openFeeds takes the position of each watched topic, and gives its subscription the handler that copies.
 // It must run before the subscriptions open. Without watchers it returns nil.
-func (b *Bus) openFeeds(ctx context.Context, members []*member) (feeds *watch.Feeds, err error) {
+func (b *execution) openFeeds(ctx context.Context, members []*member) (feeds *watch.Feeds, err error) {
 	for _, m := range members {
 		if m.watchers == nil || m.main != nil {
 			continue

@@ -41,7 +41,7 @@ func (c *Config) leaveOutOfTest(topic string) {
 	}
 }
 
-func (c *Config) checkEncryption() {
+func (c checker) checkEncryption() {
 	for topic, e := range c.Encryption {
 		if topicnames.Check("topic", topic) != nil {
 			c.wrong("does not name a topic", "write up to 30 lower-case letters, digits and -"+otherNames, "encryption", topic)

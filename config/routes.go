@@ -89,7 +89,7 @@ func (c *Config) needsOf(b namedTransport) transport.Needs {
 }
 
 // checkRoutes reports problems of the keys transports and topics.
-func (c *Config) checkRoutes() {
+func (c checker) checkRoutes() {
 	caps := make(map[string]transport.Capabilities)
 	log, _ := c.logBroker()
 	for _, b := range c.brokers() {
@@ -127,7 +127,7 @@ func (c *Config) checkRoutes() {
 
 // warnOfUnprefixedNames warns of listed names, to which a transport does not add its prefix. Environments
 // that share a broker and a file would share these topics and groups.
-func (c *Config) warnOfUnprefixedNames(b namedTransport) {
+func (c checker) warnOfUnprefixedNames(b namedTransport) {
 	path := slices.Concat(b.path, []string{b.Name, "prefix"})
 	if !c.in().file.Has(path...) {
 		return

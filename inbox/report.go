@@ -10,6 +10,7 @@ import (
 	"github.com/seambus/seambus/internal/consume"
 	"github.com/seambus/seambus/internal/db/dbpool"
 	"github.com/seambus/seambus/internal/db/dialect"
+	"github.com/seambus/seambus/internal/flow/clock"
 	"github.com/seambus/seambus/internal/flow/quiet"
 	"github.com/seambus/seambus/internal/flow/standby"
 	store "github.com/seambus/seambus/internal/store/inboxstore"
@@ -77,7 +78,7 @@ func (in *Inbox) answerRollCalls(ctx context.Context, table *store.Summaries, pr
 	for sub := range reports {
 		subs = append(subs, sub)
 	}
-	for hints := quiet.NewWatch(ctx, in.db); sleep(ctx, store.RollCallEvery); {
+	for hints := quiet.NewWatch(ctx, in.db); clock.Sleep(ctx, store.RollCallEvery); {
 		if hints.SkipsPoll() || in.probe.Away() {
 			continue
 		}
@@ -95,16 +96,6 @@ func (in *Inbox) answerRollCalls(ctx context.Context, table *store.Summaries, pr
 // in which the user may have lost all rights for a time.
 func (in *Inbox) lacksRight(ctx context.Context, err error) bool {
 	return !in.probe.Explains(ctx, err) && dialect.TroubleOf(err).HidesTable()
-}
-
-// sleep returns false if ctx ends before d has passed.
-func sleep(ctx context.Context, d time.Duration) bool {
-	select {
-	case <-time.After(d):
-		return true
-	case <-ctx.Done():
-		return false
-	}
 }
 
 // report is what one process tells operators about a subscription.
@@ -149,7 +140,7 @@ func (r *report) run(ctx context.Context) {
 
 // renew has the report written regularly, until ctx ends.
 func (r *report) renew(ctx context.Context) {
-	for sleep(ctx, store.RenewEvery) {
+	for clock.Sleep(ctx, store.RenewEvery) {
 		r.writeAgain()
 	}
 }
@@ -164,7 +155,7 @@ func (r *report) writeAgain() {
 // follow reports until the subscription is healthy, or ctx ends.
 func (r *report) follow(ctx context.Context) {
 	began := time.Now()
-	for sleep(ctx, min(max(time.Since(began)/2, firstReport), reportEvery)) {
+	for clock.Sleep(ctx, min(max(time.Since(began)/2, firstReport), reportEvery)) {
 		if healthy := r.write(ctx); healthy {
 			return
 		}

@@ -11,6 +11,7 @@ import (
 	"go.opentelemetry.io/otel/trace"
 
 	"github.com/seambus/seambus/internal/consume"
+	"github.com/seambus/seambus/internal/flow/clock"
 	"github.com/seambus/seambus/internal/observe/tracing"
 	"github.com/seambus/seambus/transport"
 )
@@ -143,10 +144,5 @@ func delay(ctx context.Context, d time.Duration) (waited bool) {
 		delivery.SetDelay(d)
 		return false
 	}
-	select {
-	case <-time.After(d):
-		return true
-	case <-ctx.Done():
-		return false
-	}
+	return clock.Sleep(ctx, d)
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/inbox"
 	"github.com/seambus/seambus/internal/consume"
+	"github.com/seambus/seambus/internal/flow/clock"
 	"github.com/seambus/seambus/saga/internal/backlog"
 )
 
@@ -154,9 +155,7 @@ func (w *waiter) await(ctx context.Context, c *clearance, patience time.Duration
 		if reason == "" || !time.Now().Before(end) {
 			return reason, nil
 		}
-		select {
-		case <-time.After(backlog.Pause):
-		case <-ctx.Done():
+		if !clock.Sleep(ctx, backlog.Pause) {
 			return "", context.Cause(ctx)
 		}
 	}

@@ -37,38 +37,41 @@ func (k *Kit) Advance(d time.Duration) {
 		k.settleUnlessBehind()
 		return
 	}
-	for end := k.now().Add(d); ; {
+	for end := k.databases.now().Add(d); ; {
 		for _, box := range k.boxes {
-			if err := outboxlink.Of(box).RecordDue(k.ctx, time.Duration(k.ahead.Load())); err != nil {
+			if err := outboxlink.Of(box).RecordDue(k.ctx, time.Duration(k.databases.ahead.Load())); err != nil {
 				k.tb.Fatalf("bustest: advance: %v", err)
 			}
 		}
 		k.Settle()
-		next, err := k.nextDue(k.ctx, end)
+		next, err := k.databases.nextDue(k.ctx, end, k.cfg.patience)
 		if err == nil && next.IsZero() {
 			return
 		}
 		if err == nil {
-			err = k.hasten(k.ctx, max(next.Sub(k.now()), 0)+time.Millisecond)
+			err = k.databases.hasten(k.ctx, max(next.Sub(k.databases.now()), 0)+time.Millisecond)
 		}
 		if err != nil {
 			k.tb.Fatalf("bustest: advance: %v", err)
+		}
+		for _, box := range k.boxes {
+			box.Committed()
 		}
 	}
 }
 
 // now returns the real time plus what Advance has skipped.
-func (k *Kit) now() time.Time { return time.Now().Add(time.Duration(k.ahead.Load())) }
+func (w *databases) now() time.Time { return time.Now().Add(time.Duration(w.ahead.Load())) }
 
 // nextDue returns the next time up to end at which something is due, or else end. After end it returns zero.
-func (k *Kit) nextDue(ctx context.Context, end time.Time) (time.Time, error) {
-	first, found := end, k.now().Before(end)
+func (w *databases) nextDue(ctx context.Context, end time.Time, patience time.Duration) (time.Time, error) {
+	first, found := end, w.now().Before(end)
 	consider := func(t time.Time) {
 		if !t.After(first) {
 			first, found = t, true
 		}
 	}
-	for _, d := range k.watched() {
+	for _, d := range w.all() {
 		box, err := outboxstore.Open(ctx, d.db, d.prefix, outboxstore.Patience)
 		if err != nil {
 			return time.Time{}, err
@@ -79,10 +82,10 @@ func (k *Kit) nextDue(ctx context.Context, end time.Time) (time.Time, error) {
 			return time.Time{}, err
 		}
 		if !due.IsZero() {
-			consider(due.Add(time.Duration(k.ahead.Load())))
+			consider(due.Add(time.Duration(w.ahead.Load())))
 		}
 		for _, s := range schedules {
-			if !s.Next.IsZero() && k.now().Sub(s.Next) > k.cfg.patience {
+			if !s.Next.IsZero() && w.now().Sub(s.Next) > patience {
 				return time.Time{}, fmt.Errorf("schedule %q was due at %v, and has no event: declare it on Kit.Outbox", s.Name, s.Next)
 			}
 			if !s.Next.IsZero() {
@@ -97,16 +100,16 @@ func (k *Kit) nextDue(ctx context.Context, end time.Time) (time.Time, error) {
 }
 
 // hasten moves the sagas first, so that an instance knows of its deadline's new time when the event comes.
-func (k *Kit) hasten(ctx context.Context, d time.Duration) error {
-	for _, w := range k.watched() {
-		sagas, err := sagastore.For(w.db)
-		if err == nil && w.prefix == dialect.DefaultPrefix { // once for each database
+func (w *databases) hasten(ctx context.Context, d time.Duration) error {
+	for _, one := range w.all() {
+		sagas, err := sagastore.For(one.db)
+		if err == nil && one.prefix == dialect.DefaultPrefix { // once for each database
 			err = sagas.Hasten(ctx, d)
 		}
 		if err != nil && dialect.TroubleOf(err) != dialect.NoTables { // a watched database may have only an outbox
 			return err
 		}
-		box, err := outboxstore.Open(ctx, w.db, w.prefix, outboxstore.Patience)
+		box, err := outboxstore.Open(ctx, one.db, one.prefix, outboxstore.Patience)
 		if err == nil {
 			err = box.Due.Hasten(ctx, d)
 		}
@@ -114,9 +117,6 @@ func (k *Kit) hasten(ctx context.Context, d time.Duration) error {
 			return err
 		}
 	}
-	k.ahead.Add(int64(d))
-	for _, box := range k.boxes {
-		box.Committed()
-	}
+	w.ahead.Add(int64(d))
 	return nil
 }

@@ -31,13 +31,13 @@ func (k *Kit) settleUnlessBehind() {
 	}()
 	k.wait(func(deadline time.Time) string {
 		for _, p := range schedules {
-			if k.idle() == "" && p.behind(&k.seen) {
+			if k.processes.idle() == "" && p.behind(&k.seen) {
 				return ""
 			}
 		}
 		left := k.left(deadline)
 		if left != "" {
-			k.readSchedules(deadline, schedules)
+			k.databases.readSchedules(deadline, schedules, k.moved)
 		}
 		return left
 	})
@@ -65,7 +65,7 @@ func (p *progress) behind(j *journal) bool {
 }
 
 // readSchedules updates known. It asks the databases only if a schedule may have a new time.
-func (k *Kit) readSchedules(deadline time.Time, known map[scheduleID]*progress) {
+func (w *databases) readSchedules(deadline time.Time, known map[scheduleID]*progress, moved func()) {
 	current := len(known) > 0
 	for _, p := range known {
 		current = current && time.Now().Before(p.next)
@@ -75,8 +75,8 @@ func (k *Kit) readSchedules(deadline time.Time, known map[scheduleID]*progress) 
 	}
 	ctx, cancel := checkUntil(deadline)
 	defer cancel()
-	for i, d := range k.watched() {
-		schedules, _ := d.store.Schedules(ctx) // Kit.left reports a database that fails
+	for i, d := range w.all() {
+		schedules, _ := d.store.Schedules(ctx) // databases.left reports a database that fails
 		for _, s := range schedules {
 			id := scheduleID{i, s.Source, s.Name}
 			p := &progress{last: s.Last, next: s.Next}
@@ -87,7 +87,7 @@ func (k *Kit) readSchedules(deadline time.Time, known map[scheduleID]*progress) 
 				before.alarm.Stop()
 				p.missed = before.missed + 1
 			}
-			p.alarm = time.AfterFunc(time.Until(s.Next)-beforeDue, k.moved)
+			p.alarm = time.AfterFunc(time.Until(s.Next)-beforeDue, moved)
 			known[id] = p
 		}
 	}

@@ -44,7 +44,7 @@ func (k *Kit) Duplicate(n int) {
 // DelayDelivery delays messages that have not arrived yet by d. Each key keeps its order. Zero ends
 // the delay. The transport counts one more delivery; the number of attempts does not change.
 func (k *Kit) DelayDelivery(d time.Duration) {
-	k.delay(d, func() time.Duration { return d })
+	k.faults.setDelay(d, func() time.Duration { return d })
 }
 
 // ReorderKeys delays each message that has not arrived yet by a random time up to most. Messages of
@@ -54,11 +54,10 @@ func (k *Kit) ReorderKeys(most time.Duration, seed uint64) {
 	k.tb.Helper()
 	k.tb.Logf("bustest: keys are reordered within %v, seed %d", most, seed)
 	rng := rand.New(rand.NewPCG(seed, 0))
-	k.delay(most, func() time.Duration { return time.Duration(rng.Int64N(int64(most))) + 1 })
+	k.faults.setDelay(most, func() time.Duration { return time.Duration(rng.Int64N(int64(most))) + 1 })
 }
 
-func (k *Kit) delay(most time.Duration, next func() time.Duration) {
-	f := &k.faults
+func (f *faults) setDelay(most time.Duration, next func() time.Duration) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if f.delay = next; most <= 0 {
@@ -85,7 +84,7 @@ func (k *Kit) ExpireLease(key string) {
 			return
 		}
 	}
-	if slices.ContainsFunc(k.withReplays(), func(s *subscriber) bool { return s.replay.Interrupt(key) }) {
+	if slices.ContainsFunc(k.replays.all(), func(s *subscriber) bool { return s.replay.Interrupt(key) }) {
 		return
 	}
 	k.tb.Errorf("bustest: expire the lease of key %q: no handler is working on a message with this key", key)

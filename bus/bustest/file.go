@@ -125,7 +125,7 @@ func (k *Kit) adoptStack(cfg *config.Config) error {
 		if err := migrateSchedules(box.DB(), prefix); err != nil {
 			return err
 		}
-		k.watch(box.DB(), prefix)
+		k.databases.add(k.tb, box.DB(), prefix)
 	}
 	return nil
 }

@@ -197,7 +197,7 @@ func (k *Kit) watchAttempt(next message.HandlerFunc) message.HandlerFunc {
 // watchCall surrounds a handler call. If the test has called [Kit.FailAttempt] for one of its events,
 // watchCall returns the test's error instead of nil.
 func (k *Kit) watchCall(ctx context.Context, msgs []*message.Message, call func() error) error {
-	defer k.calling()()
+	defer k.processes.calling()()
 	if consume.InFirstStep(ctx) { // faults and orders belong to the step that commits
 		return call()
 	}

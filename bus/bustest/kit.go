@@ -42,27 +42,28 @@ type Kit struct {
 	in     *inbox.Inbox
 	ctx    context.Context // for the test's own calls: a crash makes the call fail, and kills no process
 
-	faults  faults
-	hints   hints
-	seen    journal
-	changed chan struct{} // wakes Settle
-	moves   atomic.Int64  // counts calls of moved
-	ahead   atomic.Int64  // the duration that Advance has skipped outside a bubble
+	databases databases
+	processes processes
+	replays   replays
+	faults    faults
+	hints     hints
+	seen      journal
+	changed   chan struct{} // wakes Settle
+	moves     atomic.Int64  // counts calls of moved
 
-	mu        sync.Mutex
-	requests  context.Context // ctx with the headers of SetHeader; nil before its first call
-	bus       *bus.Bus
-	used      bool // the bus has run
-	databases []database
-	pool      *pgxpool.Pool // nil until Pool is called
-	lives     map[*life]struct{}
-	replays   map[*subscriber]struct{}
-	watchers  []*watchers // one for each process that runs
-	running   sync.WaitGroup
-	calls     map[chan struct{}]struct{} // running handler calls, including those of dead processes
-	processes int
-	broken    []error // errors of processes that ended by themselves
-	stopping  bool
+	mu       sync.Mutex
+	requests context.Context // ctx with the headers of SetHeader; nil before its first call
+	bus      *bus.Bus
+	used     bool          // the bus has run
+	pool     *pgxpool.Pool // nil until Pool is called
+}
+
+// databases has the outboxes that the kit watches.
+type databases struct {
+	ahead atomic.Int64 // the duration that Advance has skipped outside a bubble
+
+	mu   sync.Mutex
+	list []database
 }
 
 // database is an outbox that the kit watches. Several may share db.
@@ -81,11 +82,12 @@ type database struct {
 func New(tb testing.TB, opts ...Option) *Kit {
 	tb.Helper()
 	k := &Kit{
-		tb: tb, cfg: configure(opts), bubble: inBubble(), changed: make(chan struct{}, 1), lives: make(map[*life]struct{}), calls: make(map[chan struct{}]struct{}),
-		replays: make(map[*subscriber]struct{}), seen: newJournal(), faults: faults{delayed: make(map[place]bool)},
+		tb: tb, cfg: configure(opts), bubble: inBubble(), changed: make(chan struct{}, 1),
+		processes: processes{lives: make(map[*life]struct{}), calls: make(map[chan struct{}]struct{})},
+		seen:      newJournal(), faults: faults{delayed: make(map[place]bool)},
 	}
 	if k.cfg.server != nil {
-		k.server = k.connect(*k.cfg.server)
+		k.server = connect(tb, k.bubble, *k.cfg.server)
 	}
 	if k.cfg.patience <= 0 {
 		k.cfg.patience = realPatience
@@ -109,7 +111,7 @@ func New(tb testing.TB, opts ...Option) *Kit {
 	if err := k.open(); err != nil {
 		tb.Fatalf("bustest: %v", err)
 	}
-	tb.Cleanup(k.logFailures)
+	tb.Cleanup(func() { k.seen.logFailures(tb) })
 	tb.Cleanup(k.closePool)
 	tb.Cleanup(k.Stop)
 	return k
@@ -155,7 +157,7 @@ func (k *Kit) open() (err error) {
 // with one connection; see [WithDatabase].
 func (k *Kit) NewDB() *sql.DB {
 	k.tb.Helper()
-	open := k.openSQLite
+	open := k.hints.openSQLite
 	if k.server != nil {
 		open = k.server.create
 	}
@@ -199,18 +201,18 @@ func migrateSchedules(db *sql.DB, prefix string) error {
 // a database of the test that already has the outbox's tables.
 func (k *Kit) Watch(db *sql.DB) {
 	k.tb.Helper()
-	k.watch(db, dialect.DefaultPrefix)
+	k.databases.add(k.tb, db, dialect.DefaultPrefix)
 }
 
-func (k *Kit) watch(db *sql.DB, prefix string) {
-	k.tb.Helper()
+func (w *databases) add(tb testing.TB, db *sql.DB, prefix string) {
+	tb.Helper()
 	store, err := outbox.NewOperator(db, outbox.WithTablePrefix(prefix))
 	if err != nil {
-		k.tb.Fatalf("bustest: watch a database: %v", err)
+		tb.Fatalf("bustest: watch a database: %v", err)
 	}
-	k.mu.Lock()
-	defer k.mu.Unlock()
-	k.databases = append(k.databases, database{db, prefix, store})
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.list = append(w.list, database{db, prefix, store})
 }
 
 // Bus returns the kit's bus. Register handlers on it before [Kit.Start].

@@ -7,6 +7,7 @@ import (
 	"math"
 	"slices"
 	"strconv"
+	"testing"
 
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/inbox"
@@ -14,23 +15,23 @@ import (
 	"github.com/seambus/seambus/outbox"
 )
 
-func (k *Kit) events(what string, list []Entry) Events {
-	return Events{tb: k.tb, what: what, all: list, list: list}
+func newEvents(tb testing.TB, what string, list []Entry) Events {
+	return Events{tb: tb, what: what, all: list, list: list}
 }
 
 // Recorded lists the committed events in the order of the outbox: first those of the kit's outbox,
 // then those of databases added with [Kit.NewDB] and [Kit.Watch].
 func (k *Kit) Recorded() Events {
 	k.tb.Helper()
-	list, err := k.recorded(context.Background())
+	list, err := k.databases.recorded(context.Background())
 	if err != nil {
 		k.tb.Fatalf("bustest: list recorded events: %v", err)
 	}
-	return k.events("recorded", list)
+	return newEvents(k.tb, "recorded", list)
 }
 
-func (k *Kit) recorded(ctx context.Context) (list []Entry, err error) {
-	for i, d := range k.watched() {
+func (w *databases) recorded(ctx context.Context) (list []Entry, err error) {
+	for i, d := range w.all() {
 		rows, err := d.store.Rows(ctx, outbox.Filter{Limit: math.MaxInt32, Payload: true})
 		if err != nil {
 			return nil, err
@@ -48,30 +49,30 @@ func (k *Kit) recorded(ctx context.Context) (list []Entry, err error) {
 // without dead letters. A row that was sent twice is listed twice. Copies made by [Kit.Duplicate]
 // are not listed.
 func (k *Kit) Published() Events {
-	return k.events("published", k.sent(func(e Entry) bool { return !e.isDeadLetter() }))
+	return newEvents(k.tb, "published", k.seen.sentIf(func(e Entry) bool { return !e.isDeadLetter() }))
 }
 
-func (k *Kit) sent(fits func(Entry) bool) []Entry {
-	k.seen.mu.Lock()
-	defer k.seen.mu.Unlock()
-	return slices.DeleteFunc(slices.Clone(k.seen.sent), func(e Entry) bool { return !fits(e) })
+func (j *journal) sentIf(fits func(Entry) bool) []Entry {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	return slices.DeleteFunc(slices.Clone(j.sent), func(e Entry) bool { return !fits(e) })
 }
 
 // Handled lists the handler calls that succeeded. With an inbox, the transaction was committed too.
 func (k *Kit) Handled() Events {
-	e := k.attempts("handled", &k.seen.handled)
+	e := k.seen.events(k.tb, "handled", &k.seen.handled)
 	e.unhandled = k.unhandledEvents
 	return e
 }
 
 // Skipped lists the events that were acknowledged without a handler call. Their Outcome says why,
 // for example "duplicate" or "stale".
-func (k *Kit) Skipped() Events { return k.attempts("skipped", &k.seen.skipped) }
+func (k *Kit) Skipped() Events { return k.seen.events(k.tb, "skipped", &k.seen.skipped) }
 
-func (k *Kit) attempts(what string, list *[]Entry) Events {
-	k.seen.mu.Lock()
-	defer k.seen.mu.Unlock()
-	return k.events(what, slices.Clone(*list))
+func (j *journal) events(tb testing.TB, what string, list *[]Entry) Events {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	return newEvents(tb, what, slices.Clone(*list))
 }
 
 // Retried lists the failed attempts that are followed by another one, each with its error.
@@ -85,8 +86,8 @@ func (k *Kit) Retried() Events {
 	for _, e := range k.DeadLettered().list {
 		given[last{e.Group, e.ID, e.Attempt}] = true
 	}
-	failed := k.attempts("retried", &k.seen.failed).list
-	return k.events("retried", slices.DeleteFunc(failed, func(e Entry) bool {
+	failed := k.seen.events(k.tb, "retried", &k.seen.failed).list
+	return newEvents(k.tb, "retried", slices.DeleteFunc(failed, func(e Entry) bool {
 		return given[last{e.Group, e.ID, e.Attempt}]
 	}))
 }
@@ -95,15 +96,15 @@ func (k *Kit) Retried() Events {
 // say where the event came from. Attempt is the number of attempts.
 func (k *Kit) DeadLettered() Events {
 	k.tb.Helper()
-	list, err := k.deadLetters(context.Background())
+	list, err := k.seen.deadLetters(context.Background(), k.in)
 	if err != nil {
 		k.tb.Fatalf("bustest: list dead letters: %v", err)
 	}
-	return k.events("dead-lettered", list)
+	return newEvents(k.tb, "dead-lettered", list)
 }
 
-func (k *Kit) deadLetters(ctx context.Context) (list []Entry, err error) {
-	parked, err := k.in.Parked(ctx, inbox.Filter{State: inbox.StateDead, Limit: math.MaxInt32})
+func (j *journal) deadLetters(ctx context.Context, in *inbox.Inbox) (list []Entry, err error) {
+	parked, err := in.Parked(ctx, inbox.Filter{State: inbox.StateDead, Limit: math.MaxInt32})
 	if err != nil {
 		return nil, err
 	}
@@ -112,7 +113,7 @@ func (k *Kit) deadLetters(ctx context.Context) (list []Entry, err error) {
 		e.ID, e.Key, e.Group, e.Attempt, e.Err, e.At = p.ID, p.Key, p.Group, p.Attempts, errors.New(p.Reason), p.Time
 		list = append(list, e)
 	}
-	for _, e := range k.sent(Entry.isDeadLetter) {
+	for _, e := range j.sentIf(Entry.isDeadLetter) {
 		md := e.metadata
 		e.Topic, e.Group, e.Err = md[event.MetaDeadTopic], md[header.DeadGroup], errors.New(md[header.DeadReason])
 		if e.Attempt, err = strconv.Atoi(md[header.DeadAttempts]); err != nil {
@@ -127,8 +128,8 @@ func (k *Kit) deadLetters(ctx context.Context) (list []Entry, err error) {
 // isDeadLetter reports whether a published message is a dead letter on its way to a topic.
 func (e Entry) isDeadLetter() bool { return e.metadata[header.DeadReason] != "" }
 
-func (k *Kit) watched() []database {
-	k.mu.Lock()
-	defer k.mu.Unlock()
-	return slices.Clone(k.databases)
+func (w *databases) all() []database {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return slices.Clone(w.list)
 }

@@ -145,7 +145,7 @@ func (o *order) await(d *delivery) {
 		}
 		ctx, cancel := checkUntil(deadline)
 		defer cancel()
-		return o.kit.leftInOutboxes(ctx)
+		return o.kit.databases.left(ctx)
 	})
 }
 

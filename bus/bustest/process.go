@@ -21,6 +21,19 @@ var (
 	errRecorded = fmt.Errorf("%w at %q", errDied, crash.Recorded)
 )
 
+// processes has what [Kit.Start] and [Kit.Run] have started.
+type processes struct {
+	running sync.WaitGroup
+
+	mu       sync.Mutex
+	count    int
+	lives    map[*life]struct{}
+	watchers []*watchers                // one for each process that runs
+	calls    map[chan struct{}]struct{} // running handler calls, including those of dead processes
+	broken   []error                    // errors of processes that ended by themselves
+	stopping bool
+}
+
 // life is one run of a process, from its start to its crash or its normal end.
 type life struct {
 	ctx    context.Context
@@ -141,25 +154,27 @@ func (k *Kit) nextBus() *bus.Bus {
 // [Kit.Transport], runs them with ctx, and returns when they have ended. If fn returns earlier, the
 // test fails. Run does not wait until fn is ready.
 func (k *Kit) Run(fn func(ctx context.Context) error) {
+	p := &k.processes
 	w := new(watchers)
-	k.mu.Lock()
-	k.stopping = false
-	k.processes++
-	k.watchers = append(k.watchers, w)
-	k.mu.Unlock()
-	k.running.Go(func() {
+	p.mu.Lock()
+	p.stopping = false
+	p.count++
+	p.watchers = append(p.watchers, w)
+	p.mu.Unlock()
+	p.running.Go(func() {
 		for k.live(fn, w) {
 		}
-		k.mu.Lock()
-		k.processes--
-		k.watchers = slices.DeleteFunc(slices.Clone(k.watchers), func(other *watchers) bool { return other == w })
-		k.mu.Unlock()
+		p.mu.Lock()
+		p.count--
+		p.watchers = slices.DeleteFunc(slices.Clone(p.watchers), func(other *watchers) bool { return other == w })
+		p.mu.Unlock()
 		k.moved()
 	})
 }
 
 // live runs a process once. It reports whether the process crashed and must be started again.
 func (k *Kit) live(fn func(ctx context.Context) error, w *watchers) bool {
+	p := &k.processes
 	l := new(life)
 	ctx, cancel := context.WithCancel(context.WithValue(context.Background(), lifeKey{}, l))
 	defer cancel()
@@ -167,52 +182,52 @@ func (k *Kit) live(fn func(ctx context.Context) error, w *watchers) bool {
 		ctx = quiet.With(ctx, &k.hints)
 	}
 	l.ctx, l.cancel = crash.With(quiet.WithAwaiter(ctx, w.add), k.hook(l)), cancel
-	k.mu.Lock()
-	if k.stopping {
-		k.mu.Unlock()
+	p.mu.Lock()
+	if p.stopping {
+		p.mu.Unlock()
 		return false
 	}
-	k.lives[l] = struct{}{}
-	k.mu.Unlock()
+	p.lives[l] = struct{}{}
+	p.mu.Unlock()
 
 	err := fn(l.ctx)
 
-	k.mu.Lock()
-	defer k.mu.Unlock()
-	delete(k.lives, l)
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	delete(p.lives, l)
 	switch {
 	case l.isDead():
 		return true
-	case err == nil && k.stopping:
+	case err == nil && p.stopping:
 	case err == nil:
-		k.broken = append(k.broken, errors.New("a process ended by itself"))
+		p.broken = append(p.broken, errors.New("a process ended by itself"))
 	default:
-		k.broken = append(k.broken, err)
+		p.broken = append(p.broken, err)
 	}
 	return false
 }
 
 // calling records a handler call. The returned function records its end.
-func (k *Kit) calling() (end func()) {
+func (p *processes) calling() (end func()) {
 	call := make(chan struct{})
-	k.mu.Lock()
-	defer k.mu.Unlock()
-	k.calls[call] = struct{}{}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.calls[call] = struct{}{}
 	return func() {
-		k.mu.Lock()
-		defer k.mu.Unlock()
-		delete(k.calls, call)
+		p.mu.Lock()
+		defer p.mu.Unlock()
+		delete(p.calls, call)
 		close(call)
 	}
 }
 
 // waitForCalls waits for handlers that still run after a crash. Virtual time stops when the test's
 // goroutine ends, so a handler that sleeps would then never end.
-func (k *Kit) waitForCalls() {
+func (p *processes) waitForCalls() {
 	for {
-		k.mu.Lock()
-		calls := slices.Collect(maps.Keys(k.calls))
-		k.mu.Unlock()
+		p.mu.Lock()
+		calls := slices.Collect(maps.Keys(p.calls))
+		p.mu.Unlock()
 		if len(calls) == 0 {
 			return
 		}
@@ -227,17 +242,18 @@ func (k *Kit) waitForCalls() {
 // test. Start may be called again after Stop.
 func (k *Kit) Stop() {
 	k.tb.Helper()
-	k.mu.Lock()
-	k.stopping = true
-	for l := range k.lives {
+	p := &k.processes
+	p.mu.Lock()
+	p.stopping = true
+	for l := range p.lives {
 		l.cancel()
 	}
-	k.mu.Unlock()
+	p.mu.Unlock()
 	ended := make(chan struct{})
 	go func() {
-		k.running.Wait()
+		p.running.Wait()
 		if k.bubble {
-			k.waitForCalls()
+			p.waitForCalls()
 		}
 		close(ended)
 	}()
@@ -246,10 +262,10 @@ func (k *Kit) Stop() {
 	case <-time.After(k.cfg.patience):
 		k.tb.Errorf("bustest: stop: a process ignores the end of its context, for %v", k.cfg.patience)
 	}
-	k.mu.Lock()
-	broken := k.broken
-	k.broken = nil
-	k.mu.Unlock()
+	p.mu.Lock()
+	broken := p.broken
+	p.broken = nil
+	p.mu.Unlock()
 	for _, err := range broken {
 		k.tb.Errorf("bustest: %v", err)
 	}
@@ -258,9 +274,10 @@ func (k *Kit) Stop() {
 // Crash kills everything that [Kit.Start] and [Kit.Run] have started, at any step, and starts it
 // again.
 func (k *Kit) Crash() {
-	k.mu.Lock()
-	all := slices.Collect(maps.Keys(k.lives))
-	k.mu.Unlock()
+	p := &k.processes
+	p.mu.Lock()
+	all := slices.Collect(maps.Keys(p.lives))
+	p.mu.Unlock()
 	for _, l := range all {
 		l.die()
 	}

@@ -3,8 +3,8 @@ package bustest
 import (
 	"context"
 	"fmt"
-	"maps"
 	"slices"
+	"sync"
 
 	"github.com/seambus/seambus/internal/consume"
 )
@@ -12,17 +12,23 @@ import (
 // An event that fails for a few seconds moves from the transport into the inbox, and later events of its
 // key follow. The kit treats them as if they still waited on the transport.
 
+// replays has the subscribers that have an inbox.
+type replays struct {
+	mu   sync.Mutex
+	list []*subscriber // is replaced, not changed
+}
+
 // WatchReplay implements [consume.ReplayWatcher]. It replaces the replays of this subscription that have
 // ended. Until then they stay, because their events still wait.
-func (s *subscriber) WatchReplay(topic string, r consume.Replay) {
-	s.topic, s.replay = topic, r
-	k := s.kit
-	k.mu.Lock()
-	defer k.mu.Unlock()
-	maps.DeleteFunc(k.replays, func(old *subscriber, _ struct{}) bool {
-		return old.closed() && old.topic == topic && old.group == s.group
+func (s *subscriber) WatchReplay(topic string, replay consume.Replay) {
+	s.topic, s.replay = topic, replay
+	r := &s.kit.replays
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	others := slices.DeleteFunc(slices.Clone(r.list), func(old *subscriber) bool {
+		return old == s || old.closed() && old.topic == topic && old.group == s.group
 	})
-	k.replays[s] = struct{}{}
+	r.list = append(others, s)
 }
 
 func (s *subscriber) closed() bool {
@@ -34,16 +40,16 @@ func (s *subscriber) closed() bool {
 	}
 }
 
-func (k *Kit) withReplays() []*subscriber {
-	k.mu.Lock()
-	defer k.mu.Unlock()
-	return slices.Collect(maps.Keys(k.replays))
+func (r *replays) all() []*subscriber {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.list
 }
 
-// leftInInbox describes the parked events that continue without an operator. It returns an empty string if
+// left describes the parked events that continue without an operator. It returns an empty string if
 // there are none.
-func (k *Kit) leftInInbox(ctx context.Context) string {
-	for _, s := range k.withReplays() {
+func (r *replays) left(ctx context.Context) string {
+	for _, s := range r.all() {
 		switch n, err := s.replay.Pending(ctx, s.topic); {
 		case err != nil && !s.closed(): // a process that has ended may have closed its database
 			return fmt.Sprintf("inbox of group %s: %v", s.group, err)

@@ -9,6 +9,7 @@ import (
 	"math/rand/v2"
 	"strings"
 	"sync/atomic"
+	"testing"
 
 	"github.com/seambus/seambus/internal/db/dbpool"
 	"github.com/seambus/seambus/internal/db/dialect"
@@ -60,25 +61,25 @@ var serverStatements = map[dialect.Name]serverSQL{
 func withName(statement, name string) string { return strings.ReplaceAll(statement, "{name}", name) }
 
 // connect fails the test if the kit cannot use the server.
-func (k *Kit) connect(at address) *server {
-	k.tb.Helper()
+func connect(tb testing.TB, bubble bool, at address) *server {
+	tb.Helper()
 	switch {
-	case k.bubble:
-		k.tb.Fatalf("bustest: WithDatabase does not work in a synctest bubble, because the server has its own clock: remove synctest.Test")
+	case bubble:
+		tb.Fatalf("bustest: WithDatabase does not work in a synctest bubble, because the server has its own clock: remove synctest.Test")
 	case at.dsn == "": // a driver would connect to its default address
-		k.tb.Fatalf("bustest: WithDatabase: the data source name is empty (is its environment variable set?)")
+		tb.Fatalf("bustest: WithDatabase: the data source name is empty (is its environment variable set?)")
 	}
 	admin, err := sql.Open(at.driver, at.dsn)
 	if err != nil {
-		k.tb.Fatalf("bustest: WithDatabase: %v", err)
+		tb.Fatalf("bustest: WithDatabase: %v", err)
 	}
-	k.tb.Cleanup(func() { _ = admin.Close() })
+	tb.Cleanup(func() { _ = admin.Close() })
 	d, err := dialect.For(admin)
 	if err != nil {
-		k.tb.Fatalf("bustest: WithDatabase: %v", err)
+		tb.Fatalf("bustest: WithDatabase: %v", err)
 	}
 	if !d.Shared() {
-		k.tb.Fatalf("bustest: WithDatabase: the database is SQLite, want PostgreSQL, MariaDB or MySQL: for SQLite leave the option out")
+		tb.Fatalf("bustest: WithDatabase: the database is SQLite, want PostgreSQL, MariaDB or MySQL: for SQLite leave the option out")
 	}
 	return &server{address: at, admin: admin, product: d.Name(), sql: serverStatements[d.Name()], prefix: fmt.Sprintf("bustest_%016x_", rand.Uint64())}
 }

@@ -7,6 +7,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"testing"
 	"testing/synctest"
 	"time"
 )
@@ -54,10 +55,10 @@ func (k *Kit) wait(describe func(deadline time.Time) string) {
 			continue // something changed during the check
 		case left == "":
 			return
-		case k.idle() != "":
-			k.tb.Fatalf("bustest: settle: %s\n%s", k.idle(), k.report(left))
+		case k.processes.idle() != "":
+			k.tb.Fatalf("bustest: settle: %s\n%s", k.processes.idle(), k.seen.report(left))
 		case !time.Now().Before(deadline):
-			k.tb.Fatalf("bustest: settle: not within %v\n%s", k.cfg.patience, k.report(left))
+			k.tb.Fatalf("bustest: settle: not within %v\n%s", k.cfg.patience, k.seen.report(left))
 		}
 		select {
 		case <-k.changed:
@@ -76,19 +77,19 @@ func (k *Kit) left(deadline time.Time) string {
 	}
 	ctx, cancel := checkUntil(deadline)
 	defer cancel()
-	inInbox := k.leftInInbox(ctx) // before the outboxes, because a handler may record events
+	inInbox := k.replays.left(ctx) // before the outboxes, because a handler may record events
 	if inInbox != "" && time.Now().Before(deadline) {
 		return inInbox // the outboxes are slow to ask, and only the last check needs to name them
 	}
-	return cmp.Or(k.leftInOutboxes(ctx), inInbox, k.leftInWatchers(ctx))
+	return cmp.Or(k.databases.left(ctx), inInbox, k.processes.leftInWatchers(ctx))
 }
 
 func checkUntil(deadline time.Time) (context.Context, context.CancelFunc) {
 	return context.WithTimeout(context.Background(), max(time.Until(deadline), lastCheck))
 }
 
-func (k *Kit) leftInOutboxes(ctx context.Context) string {
-	for i, d := range k.watched() {
+func (w *databases) left(ctx context.Context) string {
+	for i, d := range w.all() {
 		depth, err := d.store.Status(ctx)
 		if err != nil {
 			return fmt.Sprintf("outbox %d: %v (connections in use: %d of %d)", i+1, err, d.db.Stats().InUse, d.db.Stats().MaxOpenConnections)
@@ -101,13 +102,13 @@ func (k *Kit) leftInOutboxes(ctx context.Context) string {
 }
 
 // idle explains why nothing can settle the rest. It returns an empty string if something can.
-func (k *Kit) idle() string {
-	k.mu.Lock()
-	defer k.mu.Unlock()
+func (p *processes) idle() string {
+	p.mu.Lock()
+	defer p.mu.Unlock()
 	switch {
-	case len(k.broken) > 0:
-		return fmt.Sprintf("a process has ended: %v", k.broken[0])
-	case k.processes == 0:
+	case len(p.broken) > 0:
+		return fmt.Sprintf("a process has ended: %v", p.broken[0])
+	case p.count == 0:
 		return "nothing runs: call Start first"
 	}
 	return ""
@@ -115,20 +116,19 @@ func (k *Kit) idle() string {
 
 // logFailures adds the errors of handlers to the output of a failed test. They often explain why an effect
 // is missing, also if the test has looked for it in its own tables.
-func (k *Kit) logFailures() {
+func (j *journal) logFailures(tb testing.TB) {
 	defer func() { _ = recover() }() // a stand-in for testing.TB, as in the examples, may lack Failed and Logf
-	k.seen.mu.Lock()
-	defer k.seen.mu.Unlock()
-	if failed := k.seen.failed; len(failed) > 0 && k.tb.Failed() {
-		k.tb.Logf("bustest: handlers have failed %d times, last:\n%s", len(failed), lines(failed[max(len(failed)-longest, 0):]))
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	if failed := j.failed; len(failed) > 0 && tb.Failed() {
+		tb.Logf("bustest: handlers have failed %d times, last:\n%s", len(failed), lines(failed[max(len(failed)-longest, 0):]))
 	}
 }
 
 // report lists what is not settled.
-func (k *Kit) report(left string) string {
+func (j *journal) report(left string) string {
 	b := new(strings.Builder)
 	fmt.Fprintf(b, "  %s\n", left)
-	j := &k.seen
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	var names []string

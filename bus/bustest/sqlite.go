@@ -12,7 +12,7 @@ import (
 )
 
 // openSQLite returns a database in memory. The kit counts its commits.
-func (k *Kit) openSQLite(ctx context.Context) (db *sql.DB, remove func() error, err error) {
+func (h *hints) openSQLite(ctx context.Context) (db *sql.DB, remove func() error, err error) {
 	name := "file:/" + event.NewID() + "?vfs=memdb&_pragma=busy_timeout(10000)&_txlock=immediate"
 	keep, err := sql.Open("sqlite", name) // an open connection keeps the database in memory
 	if err != nil {
@@ -21,7 +21,7 @@ func (k *Kit) openSQLite(ctx context.Context) (db *sql.DB, remove func() error, 
 	c := &countingConnector{driver: keep.Driver(), name: name}
 	db = sql.OpenDB(c)
 	db.SetMaxOpenConns(1)
-	k.hints.connectors.Store(db, c)
+	h.connectors.Store(db, c)
 	return db, keep.Close, keep.PingContext(ctx)
 }
 

@@ -46,10 +46,10 @@ func (w *watchers) left(ctx context.Context) string {
 	return ""
 }
 
-func (k *Kit) leftInWatchers(ctx context.Context) string {
-	k.mu.Lock()
-	all := k.watchers
-	k.mu.Unlock()
+func (p *processes) leftInWatchers(ctx context.Context) string {
+	p.mu.Lock()
+	all := p.watchers
+	p.mu.Unlock()
 	for _, w := range all {
 		if left := w.left(ctx); left != "" {
 			return left

@@ -26,8 +26,8 @@ const whyPatience = 5 * time.Second
 func (k *Kit) unhandledEvents() []unhandled {
 	ctx, cancel := context.WithTimeout(context.Background(), whyPatience)
 	defer cancel()
-	dead, _ := k.deadLetters(ctx) // without them, the reasons come from the journal alone
-	recorded, _ := k.recorded(ctx)
+	dead, _ := k.seen.deadLetters(ctx, k.in) // without them, the reasons come from the journal alone
+	recorded, _ := k.databases.recorded(ctx)
 
 	j := &k.seen
 	j.mu.Lock()

@@ -243,7 +243,7 @@ func (l *lookup) readInbox(ctx context.Context, s *store, db *sql.DB) error {
 	for i := range backfills {
 		add(backfills[i].Topic, backfills[i].Group)
 	}
-	errs := []error{activeErr, backfillsErr, tables.Members.Each(ctx, func(sub inboxstore.Subscription, _ bool, _ int64, _ time.Duration) { add(sub.Topic, sub.Group) })}
+	errs := []error{activeErr, backfillsErr}
 	filters := []inbox.Filter{{Limit: 100}} // for suggestions
 	for _, group := range l.missing(kindGroup) {
 		filters = append(filters, inbox.Filter{Group: group, Limit: 1})

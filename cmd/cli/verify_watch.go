@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/pflag"
 	"go.opentelemetry.io/otel/metric"
 
+	"github.com/seambus/seambus/internal/flow/clock"
 	"github.com/seambus/seambus/internal/observe/metrics"
 	"github.com/seambus/seambus/internal/safetext/errtext"
 	"github.com/seambus/seambus/transport"
@@ -73,10 +74,8 @@ func (w *verifyWatch) start(c *cobra.Command, files []string, retired []transpor
 	w.first.Go(func() { w.compare(ctx, all, retired) })
 	running.Go(func() {
 		for w.first.Wait(); ; w.compare(ctx, all, retired) {
-			select {
-			case <-ctx.Done():
+			if !clock.Sleep(ctx, w.every) {
 				return
-			case <-time.After(w.every):
 			}
 		}
 	})

@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/seambus/seambus/internal/flow/clock"
 	"github.com/seambus/seambus/internal/safetext/errtext"
 	"github.com/seambus/seambus/transport"
 )
@@ -24,12 +25,7 @@ func HasOwnServer(caps transport.Capabilities) bool { return caps.Durable && !ca
 // if ctx ends first.
 func Pause(ctx context.Context, failures int) bool {
 	d := min(time.Duration(failures)*250*time.Millisecond, 5*time.Second)
-	select {
-	case <-time.After(d/2 + rand.N(d/2+1)):
-		return true
-	case <-ctx.Done():
-		return false
-	}
+	return clock.Sleep(ctx, d/2+rand.N(d/2+1))
 }
 
 // Sketch is what the settings know about a transport without its broker.

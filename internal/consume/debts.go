@@ -6,6 +6,8 @@ import (
 	"slices"
 	"sync"
 	"time"
+
+	"github.com/seambus/seambus/internal/flow/clock"
 )
 
 // debts has the events whose latest attempt could not be given back, usually because the database was
@@ -115,10 +117,7 @@ func (c *Counter) Repay(ctx context.Context, db Database) {
 			if db.Explains(ctx, err) {
 				continue
 			}
-			select {
-			case <-time.After(pause):
-			case <-ctx.Done():
-			}
+			clock.Sleep(ctx, pause)
 		}
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/ThreeDotsLabs/watermill/message"
 
 	"github.com/seambus/seambus/internal/broker"
+	"github.com/seambus/seambus/internal/flow/clock"
 	"github.com/seambus/seambus/transport"
 )
 
@@ -54,7 +55,7 @@ func (f *follower) awaitBarrier(ctx context.Context, p *Progress) bool {
 		if f.unknown.Store(&err); passed {
 			return true
 		}
-		sleep(ctx, min(max(pollEvery, 4*time.Since(asked)), time.Minute)) // a long backlog is expensive to read
+		clock.Sleep(ctx, min(max(pollEvery, 4*time.Since(asked)), time.Minute)) // a long backlog is expensive to read
 	}
 	return false
 }

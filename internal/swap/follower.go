@@ -12,6 +12,7 @@ import (
 
 	"github.com/seambus/seambus/internal/broker"
 	"github.com/seambus/seambus/internal/events/header"
+	"github.com/seambus/seambus/internal/flow/clock"
 )
 
 // pollEvery is how often a member reads its group's progress during a change.
@@ -83,7 +84,7 @@ func (f *follower) follow(ctx context.Context) {
 			}
 			continue
 		}
-		sleep(ctx, pollEvery)
+		clock.Sleep(ctx, pollEvery)
 		select {
 		case refusal = <-f.refusals:
 		default:
@@ -205,11 +206,4 @@ func (f *follower) judge(ctx context.Context, v *view, on string, msg *message.M
 		}
 	})
 	return cmp.Or(err, errGateClosed) // the next view decides
-}
-
-func sleep(ctx context.Context, d time.Duration) {
-	select {
-	case <-time.After(d):
-	case <-ctx.Done():
-	}
 }

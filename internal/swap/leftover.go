@@ -10,6 +10,7 @@ import (
 
 	"github.com/seambus/seambus/internal/broker"
 	"github.com/seambus/seambus/internal/db/dialect"
+	"github.com/seambus/seambus/internal/flow/clock"
 )
 
 // The inbox drops the second copy of an event only while it has the event's id. A group that stops
@@ -76,7 +77,7 @@ func (f *follower) noteSkipped(ctx context.Context, msg *message.Message, m mark
 		return true
 	}
 	f.refuse(ctx, fmt.Errorf("a skipped copy cannot be written to the audit: %w", dialect.Explain(err)))
-	sleep(ctx, pollEvery)
+	clock.Sleep(ctx, pollEvery)
 	return false
 }
 

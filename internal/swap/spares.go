@@ -11,6 +11,7 @@ import (
 
 	"github.com/seambus/seambus/internal/broker"
 	"github.com/seambus/seambus/internal/db/dialect"
+	"github.com/seambus/seambus/internal/flow/clock"
 )
 
 // The copy of an event that is not on its source is a spare.
@@ -152,7 +153,7 @@ func (f *follower) releaseKnown(ctx context.Context, all []*spare) error {
 // lost the event.
 func (f *follower) watchSources(ctx context.Context) {
 	for pause := askAfter; ctx.Err() == nil; {
-		sleep(ctx, pause)
+		clock.Sleep(ctx, pause)
 		asked := time.Now()
 		for _, name := range f.route.Names() {
 			f.releaseGone(ctx, name)

@@ -31,7 +31,7 @@ var _ transport.Beginner = (*kafkaTransport)(nil)
 func (t *kafkaTransport) BeginWithNew(ctx context.Context, topic, group string) (began time.Time, err error) {
 	b := &beginning{transport: t, topic: t.cfg.names().Topic(topic), group: t.cfg.names().Group(group)}
 	err = t.reach(ctx, func() error {
-		return errors.Join(t.checkTopic(ctx, b.topic, rightRead), t.checkGroup(ctx, b.group))
+		return errors.Join(t.topics.check(ctx, b.topic, rightRead), checkGroup(ctx, t.client, b.group))
 	})
 	if err == nil {
 		if began, err = b.store(ctx); err != nil {
@@ -141,7 +141,7 @@ func (b *beginning) ranSince(ctx context.Context, c *commits) (time.Time, error)
 }
 
 func (b *beginning) commit(ctx context.Context, partitions []int32, at map[int32]kadm.ListedOffset) error {
-	info, err := b.transport.topic(ctx, b.topic)
+	info, err := b.transport.topics.get(ctx, b.topic)
 	if err != nil {
 		return err
 	}

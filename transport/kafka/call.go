@@ -114,7 +114,7 @@ func (c *call) send(which []int, shared bool) {
 		c.sendShared(which)
 		return
 	}
-	client, err := t.exclusiveProducer(c.done)
+	client, err := t.producers.takeExclusive(c.done)
 	if client == nil {
 		for _, i := range which {
 			c.settle(i, err) // no effect if there is no client because all messages are settled
@@ -126,18 +126,18 @@ func (c *call) send(which []int, shared bool) {
 	interrupted, drop := context.WithCancel(context.Background())
 	defer c.onFault(drop)()
 	c.await(func() {
-		err := t.flush(interrupted, client)
+		err := t.producers.flush(interrupted, client)
 		if errors.Is(err, context.DeadlineExceeded) {
 			c.giveUp() // before the client is closed, which would report a closed transport
 		}
-		t.returnProducer(client, err)
+		t.producers.giveBack(client, err)
 		sending.Wait()
 	})
 }
 
 // sendShared sends the only message of the call.
 func (c *call) sendShared(which []int) {
-	client, err := c.transport.sharedProducer()
+	client, err := c.transport.producers.takeShared()
 	if err != nil {
 		c.settle(0, err)
 		return
@@ -236,7 +236,7 @@ func (c *call) known(ctx context.Context) (*topicInfo, error) {
 	if c.info != nil || c.infoErr != nil {
 		return c.info, c.infoErr
 	}
-	info, err := c.transport.topic(ctx, c.topic)
+	info, err := c.transport.topics.get(ctx, c.topic)
 	if err == nil {
 		info.published.Store(true)
 		if err = c.transport.checkPartitioner(ctx, c.topic, info); err != nil {

@@ -62,8 +62,8 @@ const lastFetchByName = 9
 // them up in a cache, from which each concurrent request for another topic removes entries, and then
 // reports UNKNOWN_TOPIC_ID. So this client asks by name. A member's client does not need that, because
 // it always asks for all its topics together.
-func (t *kafkaTransport) newAdmin() (*kgo.Client, error) {
-	producer, err := t.newProducer(nil) // so that New finds invalid options of producers
+func (p *producers) newAdmin() (*kgo.Client, error) {
+	producer, err := p.newClient(nil) // so that New finds invalid options of producers
 	if err != nil {
 		return nil, err
 	}

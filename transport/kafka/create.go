@@ -29,7 +29,7 @@ func (s *Settings) CreateMissing(ctx context.Context, needs transport.Needs) err
 	defer changed.Report(needs.Changed)
 	needs.Changed = changed.Add
 	return s.eachTopic(ctx, needs, func(t *kafkaTransport, name string) error {
-		info, err := t.topic(ctx, name)
+		info, err := t.topics.get(ctx, name)
 		if err == nil {
 			found.Add(fmt.Sprintf("topic %q exists (partitions: %d)", name, info.partitions))
 		}
@@ -41,13 +41,13 @@ func (s *Settings) CreateMissing(ctx context.Context, needs transport.Needs) err
 func (s *Settings) Plan(ctx context.Context, needs transport.Needs) (all []transport.Resource, _ error) {
 	var mu sync.Mutex
 	err := s.eachTopic(ctx, needs, func(t *kafkaTransport, name string) error {
-		switch _, err := t.describe(ctx, name); {
+		switch _, err := t.topics.describe(ctx, name); {
 		case err == nil:
 			return nil
 		case !errors.Is(err, kerr.UnknownTopicOrPartition):
 			return fmt.Errorf("topic %q: %w", name, classify(err))
 		}
-		c, configs := t.newTopic(ctx, name)
+		c, configs := t.topics.newTopic(ctx, name)
 		settings := brokers.KafkaSize(c.Partitions, c.Replication)
 		for key, value := range configs {
 			settings[key] = *value

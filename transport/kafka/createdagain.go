@@ -18,9 +18,10 @@ func (m *member) topicGone(topic string, id [16]byte) {
 	}
 }
 
-// followTopic continues with an existing topic after topicGone. If the topic was created again, the
+// follow continues with an existing topic after topicGone. If the topic was created again, the
 // member forgets all about the old one.
-func (m *member) followTopic(st *stream, info *topicInfo) {
+func (st *stream) follow(info *topicInfo) {
+	m := st.member
 	unknown := st.unknownID.Swap(nil)
 	if unknown != nil {
 		defer m.client.ResumeFetchTopics(st.topic)
@@ -28,9 +29,9 @@ func (m *member) followTopic(st *stream, info *topicInfo) {
 	switch {
 	case st.info.Load().id != info.id:
 		m.lost(st.topic, errCreatedAgain)
-		m.restart(st, info)
+		st.restart(info)
 	case unknown != nil && *unknown != noID && *unknown == info.formerID: // the client has asked a broker that was behind
-		m.restart(st, info)
+		st.restart(info)
 	}
 }
 

@@ -39,8 +39,8 @@ func (s *Settings) Examine(ctx context.Context, needs transport.Needs) error {
 	for _, sub := range needs.Subscriptions {
 		name := s.names().Topic(sub.Topic)
 		checks = append(checks,
-			func() error { return unlessCreated(name, t.checkTopic(ctx, name, rightRead)) },
-			func() error { return t.checkGroup(ctx, s.names().Group(sub.Group)) })
+			func() error { return unlessCreated(name, t.topics.check(ctx, name, rightRead)) },
+			func() error { return checkGroup(ctx, t.client, s.names().Group(sub.Group)) })
 	}
 	writes := slices.Concat(needs.Publishes, needs.DeadLetters, s.RequiredTopics)
 	slices.Sort(writes)
@@ -48,7 +48,7 @@ func (s *Settings) Examine(ctx context.Context, needs transport.Needs) error {
 	for _, topic := range writes {
 		name := s.names().Topic(topic)
 		checks = append(checks, func() error {
-			if err := t.checkTopic(ctx, name, rightWrite); err != nil {
+			if err := t.topics.check(ctx, name, rightWrite); err != nil {
 				return unlessCreated(name, err)
 			}
 			return t.checkRoom(ctx, name)
@@ -77,11 +77,11 @@ func (s *Settings) Examine(ctx context.Context, needs transport.Needs) error {
 func (t *kafkaTransport) warnOfSettings(ctx context.Context, needs transport.Needs) {
 	warnEach(needs, needs.Topics(), func(topic string) []string {
 		name := t.cfg.names().Topic(topic)
-		info := t.knownTopic(name)
+		info := t.topics.known(name)
 		if info == nil {
 			return nil
 		}
-		settings, err := t.awaitTopicSettings(ctx, name)
+		settings, err := t.topics.awaitTopicSettings(ctx, name)
 		described := info.described
 		described.Settings = settings
 		warnings := described.Warnings()
@@ -96,7 +96,7 @@ func (t *kafkaTransport) warnOfSettings(ctx context.Context, needs transport.Nee
 func (t *kafkaTransport) warnOfMissingCommits(ctx context.Context, needs transport.Needs) {
 	warnEach(needs, needs.Subscriptions, func(sub transport.Subscription) []string {
 		topic, group := t.cfg.names().Topic(sub.Topic), t.cfg.names().Group(sub.Group)
-		if t.knownTopic(topic) == nil {
+		if t.topics.known(topic) == nil {
 			return nil
 		}
 		partitions := t.uncommittedByOthers(ctx, topic, group)
@@ -120,7 +120,7 @@ func warnEach[T any](needs transport.Needs, items []T, check func(T) []string) {
 
 // checkRoom returns an error if the topic refuses messages that Record accepts.
 func (t *kafkaTransport) checkRoom(ctx context.Context, name string) error {
-	info, err := t.topic(ctx, name)
+	info, err := t.topics.get(ctx, name)
 	if err == nil && info.maxBytes < t.cfg.MaxMessageBytes {
 		err = fmt.Errorf("topic %q accepts batches of up to %d bytes, but messages of this transport may have %d: raise the topic's max.message.bytes, "+
 			"or lower max_message_bytes", name, info.maxBytes, t.cfg.MaxMessageBytes)

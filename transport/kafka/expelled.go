@@ -25,15 +25,17 @@ func (m *member) keptAfterExpulsion() map[*stream]bool {
 
 // lose cancels the handlers of a stream, and has it restarted. A callback of the client cannot do
 // that itself, because the group's lock may be held by a call that waits for the callback.
-func (m *member) lose(st *stream) {
+func (st *stream) lose() {
+	m := st.member
 	m.log(slog.LevelWarn, "partitions lost", slog.String("topic", st.topic))
 	st.revoke()
-	go m.restart(st, nil) // close holds the group's lock, so this ends before it or does nothing
+	go st.restart(nil) // close holds the group's lock, so this ends before it or does nothing
 }
 
 // restart makes the client forget a topic, and read it again from the group's commits. If info is not
 // nil, it describes the topic from now on.
-func (m *member) restart(st *stream, info *topicInfo) {
+func (st *stream) restart(info *topicInfo) {
+	m := st.member
 	unlock, err := m.transport.lockGroup(m.ctx, m.group)
 	if err != nil {
 		return

@@ -4,6 +4,8 @@ import (
 	"context"
 	"slices"
 	"time"
+
+	"github.com/seambus/seambus/internal/flow/clock"
 )
 
 // Kafka deletes an offset whose commit is older than offsets.retention.minutes as soon as the group has
@@ -34,10 +36,8 @@ func (st *stream) renew(ctx context.Context, since time.Time) bool {
 // retryAfterHeartbeats calls try after each heartbeat, until it succeeds or the member is closed.
 func (m *member) retryAfterHeartbeats(try func(context.Context) (done bool)) {
 	for {
-		select {
-		case <-m.ctx.Done():
+		if !clock.Sleep(m.ctx, m.transport.cfg.heartbeatInterval()) {
 			return
-		case <-time.After(m.transport.heartbeat()):
 		}
 		ctx, cancel := context.WithTimeout(m.ctx, commitTimeout)
 		done := try(ctx)
@@ -50,7 +50,8 @@ func (m *member) retryAfterHeartbeats(try func(context.Context) (done bool)) {
 
 // dropLater drops a stream without subscriptions when its offsets are renewed. A static member also waits
 // until it sees that its process goes on: in a stop, the drop would cause a rebalance.
-func (m *member) dropLater(st *stream, ended time.Time) {
+func (st *stream) dropLater(ended time.Time) {
+	m := st.member
 	m.retryAfterHeartbeats(func(ctx context.Context) bool {
 		if m.subscribed(st.topic) != st || st.hasSubscription() {
 			return true
@@ -64,14 +65,15 @@ func (m *member) dropLater(st *stream, ended time.Time) {
 		}
 		defer unlock()
 		if m.subscribed(st.topic) == st && !st.hasSubscription() {
-			m.drop(st)
+			st.drop()
 		}
 		return true
 	})
 }
 
 // drop stops consuming a topic, which causes a rebalance. The caller must have locked the group.
-func (m *member) drop(st *stream) {
+func (st *stream) drop() {
+	m := st.member
 	m.mu.Lock()
 	delete(m.streams, st.topic)
 	m.mu.Unlock()

@@ -49,7 +49,7 @@ func (t *kafkaTransport) awaitGroups(ctx context.Context, name string, info *top
 		return
 	}
 	if finished == 0 {
-		t.board.Disordered(t.ownTopic(name), "", fmt.Errorf("%s, and this publisher sees none of its groups, "+
+		t.board.Disordered(t.cfg.ownTopic(name), "", fmt.Errorf("%s, and this publisher sees none of its groups, "+
 			"so events of one key may overtake each other; see seambus deadletter list --stale", grew))
 	}
 	info.partitions, info.growth = n, growth{}

@@ -13,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/seambus/seambus/internal/flow/clock"
 	"github.com/seambus/seambus/transport"
 	"github.com/seambus/seambus/transport/internal/brokers"
 )
@@ -132,9 +133,7 @@ func (t *kafkaTransport) Members(ctx context.Context, topic, group string) (foun
 		if described.State == stable || len(described.Members) == 0 || time.Now().After(end) {
 			break
 		}
-		select {
-		case <-time.After(rebalanceCheck):
-		case <-ctx.Done():
+		if !clock.Sleep(ctx, rebalanceCheck) {
 			return nil, ctx.Err()
 		}
 	}

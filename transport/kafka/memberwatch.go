@@ -22,19 +22,20 @@ func (m *member) watchStreams(ctx context.Context) {
 	defer m.mu.Unlock()
 	for _, st := range m.streams {
 		checking.Go(func() {
-			done := t.board.Try(t.ownTopic(st.topic), t.ownGroup(m.group), "read")
-			done(cmp.Or(m.checkStream(ctx, st), m.refusing(st.topic), m.refusing("")))
+			done := t.board.Try(t.cfg.ownTopic(st.topic), t.cfg.ownGroup(m.group), "read")
+			done(cmp.Or(st.check(ctx), m.refusing(st.topic), m.refusing("")))
 		})
 	}
 }
 
-// checkStream asks the leaders of the member's partitions where their logs start.
-func (m *member) checkStream(ctx context.Context, st *stream) error {
-	info := m.transport.knownTopic(st.topic)
+// check asks the leaders of the member's partitions where their logs start.
+func (st *stream) check(ctx context.Context) error {
+	m := st.member
+	info := m.transport.topics.known(st.topic)
 	if _, absent := info.absent[wholeTopic]; absent {
 		return cmp.Or[error](info.faults[wholeTopic], kerr.UnknownTopicOrPartition)
 	}
-	m.followTopic(st, info)
+	st.follow(info)
 	parts := st.assignments()
 	if len(parts) == 0 {
 		return nil
@@ -65,7 +66,7 @@ func (m *member) refusing(topic string) error {
 }
 
 func (m *member) lost(topic string, err error) {
-	m.transport.board.Lost(m.transport.ownTopic(topic), m.transport.ownGroup(m.group), err)
+	m.transport.board.Lost(m.transport.cfg.ownTopic(topic), m.transport.cfg.ownGroup(m.group), err)
 }
 
 // subscribed returns the stream of topic, or nil.

@@ -26,5 +26,5 @@ func (s *Settings) names() names.Map {
 }
 
 // ownTopic and ownGroup return the program's name for a name on the cluster.
-func (t *kafkaTransport) ownTopic(name string) string { return t.cfg.names().OwnTopic(name) }
-func (t *kafkaTransport) ownGroup(name string) string { return t.cfg.names().OwnGroup(name) }
+func (c *config) ownTopic(name string) string { return c.names().OwnTopic(name) }
+func (c *config) ownGroup(name string) string { return c.names().OwnGroup(name) }

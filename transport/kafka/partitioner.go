@@ -47,12 +47,12 @@ var placeLikeSarama = kgo.SaramaCompatHasher(func(key []byte) uint32 {
 
 // partitioner places keys among the partitions that the transport knows. A client may learn of more
 // partitions earlier, and must not move keys before the groups are ready; see [growth].
-type partitioner struct{ transport *kafkaTransport }
+type partitioner struct{ topics *topics }
 
 func (p partitioner) ForTopic(name string) kgo.TopicPartitioner {
-	place := p.transport.cfg.place()
+	place := p.topics.cfg.place()
 	return kgo.StickyKeyPartitioner(func(key []byte, partitions int) int {
-		if info := p.transport.knownTopic(name); info != nil && info.partitions > 0 {
+		if info := p.topics.known(name); info != nil && info.partitions > 0 {
 			partitions = min(partitions, info.partitions)
 		}
 		return place(key, partitions)

@@ -20,6 +20,9 @@ const (
 
 // producers holds the clients for publishing.
 type producers struct {
+	cfg    *config
+	topics *topics
+
 	slots chan struct{}           // a token for each exclusive producer in use
 	idle  chan *exclusiveProducer // exclusive producers that are not in use
 	ctx   context.Context         // ends when the transport is closed
@@ -39,16 +42,15 @@ type sharedProducer struct {
 	calls sync.WaitGroup
 }
 
-// sharedProducer returns the shared producer. The caller must call Done of its calls.
-func (t *kafkaTransport) sharedProducer() (*sharedProducer, error) {
-	p := &t.producers
+// takeShared returns the shared producer. The caller must call Done of its calls.
+func (p *producers) takeShared() (*sharedProducer, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.ctx.Err() != nil {
 		return nil, transport.ErrClosed
 	}
 	if p.shared == nil {
-		client, err := t.newProducer(nil)
+		client, err := p.newClient(nil)
 		if err != nil {
 			return nil, err
 		}
@@ -58,12 +60,11 @@ func (t *kafkaTransport) sharedProducer() (*sharedProducer, error) {
 	return p.shared, nil
 }
 
-// renewProducers makes later calls use new clients. Running calls finish with the old ones.
+// renew makes later calls use new clients. Running calls finish with the old ones.
 //
 // Purging a topic from a client is not safe. Its sequence numbers would begin again, and if it has
 // already written to the new topic, the broker would drop the next records as duplicates.
-func (t *kafkaTransport) renewProducers() {
-	p := &t.producers
+func (p *producers) renew() {
 	p.generation.Add(1)
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -80,20 +81,20 @@ func (t *kafkaTransport) renewProducers() {
 	})
 }
 
-// newProducer returns a client for publishing. If unplaced is not nil, it is an exclusive producer,
+// newClient returns a client for publishing. If unplaced is not nil, it is an exclusive producer,
 // which sends only during a flush.
-func (t *kafkaTransport) newProducer(unplaced *unplacedRecords) (*kgo.Client, error) {
-	opts := append(t.cfg.common(),
+func (p *producers) newClient(unplaced *unplacedRecords) (*kgo.Client, error) {
+	opts := append(p.cfg.common(),
 		kgo.RequiredAcks(kgo.AllISRAcks()),
-		kgo.RecordPartitioner(partitioner{t}),
-		kgo.RecordDeliveryTimeout(t.cfg.DeliveryTimeout),
+		kgo.RecordPartitioner(partitioner{p.topics}),
+		kgo.RecordDeliveryTimeout(p.cfg.DeliveryTimeout),
 		// Without this option, a record whose acknowledgement was lost would stay in the client
 		// until a broker is available, and could then overtake messages that were sent again in the
 		// meantime. With it, a record may be sent twice.
 		kgo.AllowIdempotentProduceCancellation(),
-		kgo.ProducerBatchMaxBytesFn(t.batchMax),
+		kgo.ProducerBatchMaxBytesFn(p.topics.batchMax),
 		kgo.MaxBufferedRecords(1<<20), // the calls of Publish limit the number
-		kgo.BrokerMaxWriteBytes(int32(max(t.cfg.MaxMessageBytes, defaultMaxMessageBytes)+batchRoom+requestRoom)),
+		kgo.BrokerMaxWriteBytes(int32(max(p.cfg.MaxMessageBytes, defaultMaxMessageBytes)+batchRoom+requestRoom)),
 	)
 	if unplaced != nil {
 		opts = append(opts, kgo.ManualFlushing(), kgo.WithHooks(unplaced))
@@ -103,17 +104,17 @@ func (t *kafkaTransport) newProducer(unplaced *unplacedRecords) (*kgo.Client, er
 	return kgo.NewClient(opts...)
 }
 
-// exclusiveProducer returns a producer for one call. It returns nil if done is closed before one is
+// takeExclusive returns a producer for one call. It returns nil if done is closed before one is
 // free.
-func (t *kafkaTransport) exclusiveProducer(done <-chan struct{}) (*exclusiveProducer, error) {
+func (p *producers) takeExclusive(done <-chan struct{}) (*exclusiveProducer, error) {
 	select {
-	case t.producers.slots <- struct{}{}:
+	case p.slots <- struct{}{}:
 	case <-done:
 		return nil, nil
 	}
-	generation := t.producers.generation.Load()
+	generation := p.generation.Load()
 	select {
-	case client := <-t.producers.idle:
+	case client := <-p.idle:
 		if client.generation == generation {
 			return client, nil
 		}
@@ -121,9 +122,9 @@ func (t *kafkaTransport) exclusiveProducer(done <-chan struct{}) (*exclusiveProd
 	default:
 	}
 	unplaced := new(unplacedRecords)
-	client, err := t.newProducer(unplaced)
+	client, err := p.newClient(unplaced)
 	if err != nil {
-		<-t.producers.slots
+		<-p.slots
 		return nil, err
 	}
 	return &exclusiveProducer{client, unplaced, generation}, nil
@@ -132,8 +133,8 @@ func (t *kafkaTransport) exclusiveProducer(done <-chan struct{}) (*exclusiveProd
 // flush sends all records of the producer and waits for their results. It returns an error if this
 // takes longer than the delivery timeout plus backstop, if interrupted ends, or if the transport is
 // closed.
-func (t *kafkaTransport) flush(interrupted context.Context, client *exclusiveProducer) error {
-	ctx, cancel := context.WithTimeout(t.producers.ctx, t.cfg.DeliveryTimeout+backstop)
+func (p *producers) flush(interrupted context.Context, client *exclusiveProducer) error {
+	ctx, cancel := context.WithTimeout(p.ctx, p.cfg.DeliveryTimeout+backstop)
 	defer cancel()
 	defer context.AfterFunc(interrupted, cancel)()
 	select {
@@ -154,27 +155,27 @@ func (t *kafkaTransport) flush(interrupted context.Context, client *exclusivePro
 	}
 }
 
-// returnProducer makes the producer available to other calls. If it has failed, it is closed, which
+// giveBack makes the producer available to other calls. If it has failed, it is closed, which
 // settles its remaining records.
-func (t *kafkaTransport) returnProducer(client *exclusiveProducer, failed error) {
+func (p *producers) giveBack(client *exclusiveProducer, failed error) {
 	if failed == nil {
-		t.producers.idle <- client // never blocks: the channel has room for all slots
+		p.idle <- client // never blocks: the channel has room for all slots
 	} else {
 		client.Close()
 	}
-	<-t.producers.slots
+	<-p.slots
 }
 
-// closeProducers waits for the calls that are sending. The producers' context must have ended.
-func (t *kafkaTransport) closeProducers() {
-	t.renewProducers()
-	t.producers.retiring.Wait()
+// close waits for the calls that are sending. The producers' context must have ended.
+func (p *producers) close() {
+	p.renew()
+	p.retiring.Wait()
 	for range maxExclusive { // when all slots are taken, no call uses a producer
-		t.producers.slots <- struct{}{}
+		p.slots <- struct{}{}
 	}
 	for {
 		select {
-		case client := <-t.producers.idle:
+		case client := <-p.idle:
 			client.Close()
 		default:
 			return

@@ -17,7 +17,7 @@ func (m *member) onAssigned(parts map[string][]int32) {
 		}
 	}
 	for st := range kept {
-		m.lose(st)
+		st.lose()
 	}
 	if len(parts) > 0 {
 		m.log(slog.LevelDebug, "partitions assigned", slog.Any("partitions", parts))

@@ -15,7 +15,7 @@ var _ transport.Retainer = (*kafkaTransport)(nil)
 // Retention returns the topic's retention.ms, and -1 if it has no time limit; see [transport.Retainer].
 // A topic that is only compacted has none, but it keeps only the last record of each key.
 func (t *kafkaTransport) Retention(ctx context.Context, topic string) (time.Duration, error) {
-	values, err := t.awaitTopicSettings(ctx, t.cfg.names().Topic(topic))
+	values, err := t.topics.awaitTopicSettings(ctx, t.cfg.names().Topic(topic))
 	if err != nil {
 		return 0, fmt.Errorf("kafka: retention of topic %q: %w", topic, classify(err))
 	}

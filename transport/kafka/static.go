@@ -8,6 +8,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/seambus/seambus/internal/flow/clock"
+
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -80,10 +82,8 @@ func describedMember(m kadm.DescribedGroupMember) formerMember {
 func (m *member) expect(c *comeback) {
 	m.comeback.Store(c)
 	m.running.Go(func() {
-		select {
-		case <-m.ctx.Done():
+		if !clock.Sleep(m.ctx, time.Until(c.until)) {
 			return
-		case <-time.After(time.Until(c.until)):
 		}
 		if unlock, err := m.transport.lockGroup(m.ctx, m.group); err == nil {
 			defer unlock()

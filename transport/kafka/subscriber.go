@@ -52,7 +52,7 @@ func (t *kafkaTransport) open(ctx context.Context, sub *delivery.Subscription) (
 	topic, group := t.cfg.names().Topic(sub.Topic()), t.cfg.names().Group(sub.Group())
 	var back *comeback
 	check := func() (err error) {
-		if err = errors.Join(t.checkTopic(ctx, topic, rightRead), t.checkGroup(ctx, group)); err == nil {
+		if err = errors.Join(t.topics.check(ctx, topic, rightRead), checkGroup(ctx, t.client, group)); err == nil {
 			back, err = t.findComeback(ctx, group)
 		}
 		return err

@@ -6,13 +6,16 @@ import (
 	"fmt"
 	"math"
 	"strconv"
+	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/seambus/seambus/internal/flow/clock"
 	"github.com/seambus/seambus/transport/internal/brokers"
 )
 
@@ -38,6 +41,13 @@ const unknownPatience = 2 * time.Second
 // noID is the id of every topic before Kafka 2.8.
 var noID [16]byte
 
+// topics describes and creates the topics of a cluster.
+type topics struct {
+	cfg    *config
+	client *kgo.Client
+	infos  sync.Map // maps names of existing topics to *topicInfo
+}
+
 // topicInfo describes a topic that exists or has existed. A stored value is replaced, not changed.
 type topicInfo struct {
 	cluster      string
@@ -61,10 +71,10 @@ type topicInfo struct {
 
 func (i *topicInfo) allows(r right) bool { return i.rights == unknownSet || right(i.rights)&r != 0 }
 
-// topic returns information about a topic. It asks the broker at the first call. If the settings
+// get returns information about a topic. It asks the broker at the first call. If the settings
 // allow it, a missing topic is created.
-func (t *kafkaTransport) topic(ctx context.Context, name string) (*topicInfo, error) {
-	if info := t.knownTopic(name); info != nil {
+func (t *topics) get(ctx context.Context, name string) (*topicInfo, error) {
+	if info := t.known(name); info != nil {
 		return info, nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
@@ -74,7 +84,7 @@ func (t *kafkaTransport) topic(ctx context.Context, name string) (*topicInfo, er
 	patience := unknownPatience
 	err := describe()
 	if errors.Is(err, kerr.UnknownTopicOrPartition) && t.cfg.Create != nil {
-		err, patience = t.createTopic(ctx, name), requestTimeout
+		err, patience = t.create(ctx, name), requestTimeout
 		if err == nil {
 			err = kerr.UnknownTopicOrPartition // repeat until a broker knows the new topic
 		}
@@ -88,15 +98,15 @@ func (t *kafkaTransport) topic(ctx context.Context, name string) (*topicInfo, er
 		}
 		return nil, fmt.Errorf("topic %q: %w", name, classify(err))
 	}
-	if _, known := t.topics.LoadOrStore(name, info); !known {
+	if _, known := t.infos.LoadOrStore(name, info); !known {
 		info.described.LogCompaction(ctx, t.cfg.logger, "kafka")
 	}
-	return t.knownTopic(name), nil
+	return t.known(name), nil
 }
 
-// knownTopic returns the stored information about a topic, or nil.
-func (t *kafkaTransport) knownTopic(name string) *topicInfo {
-	stored, _ := t.topics.Load(name)
+// known returns the stored information about a topic, or nil.
+func (t *topics) known(name string) *topicInfo {
+	stored, _ := t.infos.Load(name)
 	info, _ := stored.(*topicInfo)
 	return info
 }
@@ -111,7 +121,7 @@ func metadataRequest(names ...string) *kmsg.MetadataRequest {
 	return req
 }
 
-func (t *kafkaTransport) describe(ctx context.Context, name string) (*topicInfo, error) {
+func (t *topics) describe(ctx context.Context, name string) (*topicInfo, error) {
 	req := metadataRequest(name)
 	req.IncludeTopicAuthorizedOperations = true
 	resp, err := req.RequestWith(ctx, t.client)
@@ -142,7 +152,7 @@ func (t *kafkaTransport) describe(ctx context.Context, name string) (*topicInfo,
 }
 
 // readLimits copies the topic's settings to info, if the broker tells them.
-func (t *kafkaTransport) readLimits(ctx context.Context, name string, info *topicInfo) {
+func (t *topics) readLimits(ctx context.Context, name string, info *topicInfo) {
 	settings, err := t.topicSettings(ctx, name)
 	if err != nil {
 		return
@@ -155,7 +165,7 @@ func (t *kafkaTransport) readLimits(ctx context.Context, name string, info *topi
 }
 
 // topicSettings asks the broker for the settings of a topic. This needs the right DescribeConfigs.
-func (t *kafkaTransport) topicSettings(ctx context.Context, name string) (map[string]string, error) {
+func (t *topics) topicSettings(ctx context.Context, name string) (map[string]string, error) {
 	configs, err := kadm.NewClient(t.client).DescribeTopicConfigs(ctx, name)
 	if err != nil {
 		return nil, err
@@ -172,7 +182,7 @@ func (t *kafkaTransport) topicSettings(ctx context.Context, name string) (map[st
 }
 
 // awaitTopicSettings is like topicSettings, but waits for a broker that does not know a new topic yet.
-func (t *kafkaTransport) awaitTopicSettings(ctx context.Context, name string) (settings map[string]string, err error) {
+func (t *topics) awaitTopicSettings(ctx context.Context, name string) (settings map[string]string, err error) {
 	err = persist(ctx, unknownPatience, func() error {
 		settings, err = t.topicSettings(ctx, name)
 		return err
@@ -181,7 +191,7 @@ func (t *kafkaTransport) awaitTopicSettings(ctx context.Context, name string) (s
 }
 
 // newTopic returns the settings with which a topic is created. -1 stands for the broker's default.
-func (t *kafkaTransport) newTopic(ctx context.Context, name string) (TopicSettings, map[string]*string) {
+func (t *topics) newTopic(ctx context.Context, name string) (TopicSettings, map[string]*string) {
 	c := *t.cfg.Create
 	if c.Partitions == 0 {
 		c.Partitions = -1
@@ -200,7 +210,7 @@ func (t *kafkaTransport) newTopic(ctx context.Context, name string) (TopicSettin
 	return c, settings
 }
 
-func (t *kafkaTransport) createTopic(ctx context.Context, name string) error {
+func (t *topics) create(ctx context.Context, name string) error {
 	c, settings := t.newTopic(ctx, name)
 	resp, err := kadm.NewClient(t.client).CreateTopic(ctx, c.Partitions, c.Replication, settings, name)
 	if err == nil {
@@ -218,7 +228,7 @@ func (t *kafkaTransport) createTopic(ctx context.Context, name string) error {
 // raiseCopies gives a new topic three replicas, of which two must confirm a record, if the cluster has the
 // brokers and its defaults are lower. With Kafka's own defaults, one disk has the only copy of an event. It
 // changes nothing if the broker does not tell its defaults.
-func (t *kafkaTransport) raiseCopies(ctx context.Context, name string, c *TopicSettings, settings map[string]*string) {
+func (t *topics) raiseCopies(ctx context.Context, name string, c *TopicSettings, settings map[string]*string) {
 	const replicas, inSync = 3, 2
 	admin := kadm.NewClient(t.client)
 	cluster, err := admin.BrokerMetadata(ctx)
@@ -245,17 +255,15 @@ func persist(ctx context.Context, patience time.Duration, fn func() error) error
 		if !kerr.IsRetriable(err) || errors.Is(err, kerr.UnknownTopicOrPartition) && time.Since(began) > patience {
 			return err
 		}
-		select {
-		case <-ctx.Done():
+		if !clock.Sleep(ctx, 100*time.Millisecond) {
 			return errors.Join(ctx.Err(), err)
-		case <-time.After(100 * time.Millisecond):
 		}
 	}
 }
 
-// checkTopic returns an error unless the topic exists and this user has the right r.
-func (t *kafkaTransport) checkTopic(ctx context.Context, name string, r right) error {
-	info, err := t.topic(ctx, name)
+// check returns an error unless the topic exists and this user has the right r.
+func (t *topics) check(ctx context.Context, name string, r right) error {
+	info, err := t.get(ctx, name)
 	if err == nil && !info.allows(r) {
 		err = fmt.Errorf("topic %q: this user may not %v it: %w", name, r, kerr.TopicAuthorizationFailed)
 	}
@@ -263,21 +271,21 @@ func (t *kafkaTransport) checkTopic(ctx context.Context, name string, r right) e
 }
 
 // checkGroup returns an error unless this user may join the group.
-func (t *kafkaTransport) checkGroup(ctx context.Context, group string) error {
+func checkGroup(ctx context.Context, client *kgo.Client, group string) error {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
-	err := persist(ctx, 0, func() error { return t.describeGroup(ctx, group) })
+	err := persist(ctx, 0, func() error { return describeGroup(ctx, client, group) })
 	if err != nil {
 		return fmt.Errorf("group %q: %w", group, classify(err))
 	}
 	return nil
 }
 
-func (t *kafkaTransport) describeGroup(ctx context.Context, group string) error {
+func describeGroup(ctx context.Context, client *kgo.Client, group string) error {
 	req := kmsg.NewPtrDescribeGroupsRequest()
 	req.Groups = []string{group}
 	req.IncludeAuthorizedOperations = true
-	resp, err := req.RequestWith(ctx, t.client)
+	resp, err := req.RequestWith(ctx, client)
 	if err != nil {
 		return err
 	}
@@ -296,8 +304,8 @@ func (t *kafkaTransport) describeGroup(ctx context.Context, group string) error 
 }
 
 // batchMax returns the largest batch for a topic.
-func (t *kafkaTransport) batchMax(topic string) int32 {
-	if info, ok := t.topics.Load(topic); ok {
+func (t *topics) batchMax(topic string) int32 {
+	if info, ok := t.infos.Load(topic); ok {
 		return int32(info.(*topicInfo).maxBytes)
 	}
 	return int32(t.cfg.MaxMessageBytes + batchRoom)

@@ -35,8 +35,8 @@ var _ transport.Reporter = (*kafkaTransport)(nil)
 func (t *kafkaTransport) Incidents() []transport.Incident { return t.board.Incidents() }
 
 // regularly calls fn at each watch interval until ctx ends.
-func (t *kafkaTransport) regularly(ctx context.Context, fn func(context.Context)) {
-	ticker := time.NewTicker(cmp.Or(t.cfg.watchInterval, watchInterval))
+func (c *config) regularly(ctx context.Context, fn func(context.Context)) {
+	ticker := time.NewTicker(cmp.Or(c.watchInterval, watchInterval))
 	defer ticker.Stop()
 	for {
 		select {
@@ -51,14 +51,14 @@ func (t *kafkaTransport) regularly(ctx context.Context, fn func(context.Context)
 // watchTopics looks for changes that the client hides or does not recover from.
 func (t *kafkaTransport) watchTopics(ctx context.Context) {
 	var names []string
-	for name := range t.topics.Range {
+	for name := range t.topics.infos.Range {
 		names = append(names, name.(string))
 	}
 	if len(names) > 0 {
 		t.refresh(ctx, names)
 	}
 	if t.producers.outdated.Swap(false) {
-		t.renewProducers()
+		t.producers.renew()
 	}
 }
 
@@ -75,7 +75,7 @@ func (t *kafkaTransport) refresh(ctx context.Context, names []string) {
 		if topic.Topic == nil || !slices.Contains(names, *topic.Topic) {
 			continue
 		}
-		old := t.knownTopic(*topic.Topic)
+		old := t.topics.known(*topic.Topic)
 		if now := t.updated(ctx, old, topic); now != nil {
 			t.replace(*topic.Topic, old, now)
 		}
@@ -113,7 +113,7 @@ func (t *kafkaTransport) updated(ctx context.Context, old *topicInfo, topic *kms
 	}
 	degraded := slices.ContainsFunc(topic.Partitions, func(p kmsg.MetadataResponseTopicPartition) bool { return len(p.ISR) < len(p.Replicas) })
 	if now.id != old.id || degraded && now.published.Load() {
-		t.readLimits(ctx, *topic.Topic, &now)
+		t.topics.readLimits(ctx, *topic.Topic, &now)
 	}
 	if now.id == old.id {
 		now.maxBytes = old.maxBytes // the clients keep the limit that they have read first
@@ -143,12 +143,12 @@ func (t *kafkaTransport) replace(name string, old, now *topicInfo) {
 		defer old.interrupt(fault)
 	}
 	if now.published.Load() && now.partitions != old.partitions {
-		t.renewProducers() // first, because the old clients may not know the new partitions
+		t.producers.renew() // first, because the old clients may not know the new partitions
 	}
-	t.topics.Store(name, now)
+	t.topics.infos.Store(name, now)
 	if now.published.Load() && now.id != old.id {
-		t.renewProducers()
-		t.board.Lost(t.ownTopic(name), "", errCreatedAgain)
+		t.producers.renew()
+		t.board.Lost(t.cfg.ownTopic(name), "", errCreatedAgain)
 	}
 }
 

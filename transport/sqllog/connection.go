@@ -15,6 +15,7 @@ import (
 	"github.com/seambus/seambus/internal/db/dbpool"
 	"github.com/seambus/seambus/internal/db/dialect"
 	"github.com/seambus/seambus/internal/db/failover"
+	"github.com/seambus/seambus/internal/flow/clock"
 	"github.com/seambus/seambus/internal/safetext/errtext"
 )
 
@@ -172,7 +173,7 @@ func (k *keeper) request(wanted context.Context, delay time.Duration) <-chan *sq
 	result := make(chan *sql.Conn)
 	started := k.background(func(ctx context.Context) {
 		defer close(result)
-		if wait(wanted, delay); wanted.Err() != nil {
+		if clock.Sleep(wanted, delay); wanted.Err() != nil {
 			return
 		}
 		c, err := k.store.Pool.Take(ctx)

@@ -57,7 +57,9 @@ func (m *member) read(ctx context.Context) (more bool, err error) {
 			queries = append(queries, []*ownership{o})
 		}
 	}
-	m.logStops()
+	for _, o := range m.owned {
+		o.logStop()
+	}
 	if queries == nil && m.sharesRead(several) {
 		if more, err = m.readWithOthers(ctx, several); !errors.Is(err, errAlone) {
 			return more, err
@@ -145,11 +147,11 @@ func (m *member) readPartitions(ctx context.Context, c *sql.Conn, parts []*owner
 	pages := newPages(parts, len(parts) > 1 || m.log.Shared() && !parts[0].backlog)
 	if m.log.Name() == dialect.Postgres && pages[0].limit <= severalRows {
 		err = m.log.readFor(ctx, c, &reader{topic: m.topic.name, pages: pages})
-		return m.acceptAll(parts, pages, err)
+		return acceptAll(parts, pages, err)
 	}
 	var part int
 	var before sql.NullString
-	text, args := m.readQuery(pages)
+	text, args := m.log.readQuery(m.topic.name, pages)
 	err = m.log.Rows(ctx, c, func(r *sql.Rows) error {
 		e := new(entry)
 		if err := r.Scan(&part, &e.position, &e.id, &e.key, &e.metadata, &e.payload, &e.published, &before); err != nil {
@@ -158,15 +160,15 @@ func (m *member) readPartitions(ctx context.Context, c *sql.Conn, parts []*owner
 		pages[slices.IndexFunc(parts, func(o *ownership) bool { return o.part == part })].add(e, before)
 		return nil
 	}, text, args...)
-	return m.acceptAll(parts, pages, err)
+	return acceptAll(parts, pages, err)
 }
 
 // acceptAll takes the result of a query, and reports whether to read again at once.
-func (m *member) acceptAll(parts []*ownership, pages []page, err error) (more bool, _ error) {
+func acceptAll(parts []*ownership, pages []page, err error) (more bool, _ error) {
 	for i, o := range parts {
 		if err != nil {
 			o.more.Store(true)
-		} else if m.accept(o, pages[i]) {
+		} else if o.accept(pages[i]) {
 			more = true
 		}
 	}
@@ -174,13 +176,13 @@ func (m *member) acceptAll(parts []*ownership, pages []page, err error) (more bo
 }
 
 // readQuery returns the query that fills the pages.
-func (m *member) readQuery(pages []page) (text string, args []any) {
-	args = []any{m.topic.name}
+func (s *store) readQuery(topic string, pages []page) (text string, args []any) {
+	args = []any{topic}
 	for _, p := range pages {
 		next := p.of.next.Load()
 		args = append(args, p.of.part, next, p.limit, next-1)
 	}
-	if m.log.Name() == dialect.Postgres { // it reads several partitions with readTopics
+	if s.Name() == dialect.Postgres { // it reads several partitions with readTopics
 		return readWithinBytes, append(args, pages[0].bytes)
 	}
 	return unions[len(pages)-1], args
@@ -201,7 +203,7 @@ var unions = func() []string {
 }()
 
 // accept puts the messages of a partition into the lanes, and reports whether to read again at once.
-func (m *member) accept(o *ownership, p page) (again bool) {
+func (o *ownership) accept(p page) (again bool) {
 	if o.last != "" && p.before.Valid && p.before.String != o.last {
 		o.readAgain()
 		return true

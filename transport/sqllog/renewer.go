@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/seambus/seambus/internal/db/dialect"
+	"github.com/seambus/seambus/internal/flow/clock"
 )
 
 // A member's goroutine may wait for a silent connection or a lock for longer than its lease lasts. So the
@@ -44,17 +45,20 @@ type renewal struct {
 
 type groupID struct{ topic, name string }
 
-// runRenewer renews leases until the transport is closed.
-func (t *Transport) runRenewer() {
+// renewer renews the leases of all members of a transport.
+type renewer struct{ *Transport }
+
+// run renews leases until the transport is closed.
+func (t renewer) run() {
 	for t.store.Shared() && t.ctx.Err() == nil {
-		wait(t.ctx, t.cfg.Lease/4)
+		clock.Sleep(t.ctx, t.cfg.Lease/4)
 		t.start(func() { t.renewAll(t.renewable) })
 	}
 }
 
 // renewable returns the members whose leases the renewer renews. A member that has not looked at its
 // group for longer than a silent connection explains is stuck, and must lose its partitions.
-func (t *Transport) renewable() []*member {
+func (t renewer) renewable() []*member {
 	stuckAfter := t.cfg.Lease + 2*t.cfg.patience
 	return slices.DeleteFunc(t.membersOf(""), func(m *member) bool {
 		return m.stopping() || m.leaseOver() || m.sinceLook() > stuckAfter
@@ -63,7 +67,7 @@ func (t *Transport) renewable() []*member {
 
 // renewAll ignores errors. The members then run their own statements, and report theirs. It calls members
 // again when it has a connection, because some may have stopped meanwhile.
-func (t *Transport) renewAll(members func() []*member) {
+func (t renewer) renewAll(members func() []*member) {
 	if len(members()) == 0 {
 		return
 	}
@@ -79,7 +83,7 @@ func (t *Transport) renewAll(members func() []*member) {
 }
 
 // untilUrgent returns the time until a lease has only a third left.
-func (t *Transport) untilUrgent() time.Duration {
+func (t renewer) untilUrgent() time.Duration {
 	left := t.cfg.Lease
 	for _, m := range t.renewable() {
 		left = min(left, m.leaseLeft())
@@ -89,14 +93,14 @@ func (t *Transport) untilUrgent() time.Duration {
 
 // freeKeptConnection gives up a kept connection that does not answer, if a lease is about to end and the
 // pool has no other place for a connection. It is the last resort, because all members then read again.
-func (t *Transport) freeKeptConnection() {
+func (t renewer) freeKeptConnection() {
 	if t.untilUrgent() <= 0 && t.store.Pool.Connections().Full() {
 		t.keeper.interruptAfter(t.cfg.Lease / 6)
 	}
 }
 
 // renewOn renews the leases in the database, and passes each member the state of its group.
-func (t *Transport) renewOn(ctx context.Context, c *sql.Conn, members []*member) error {
+func (t renewer) renewOn(ctx context.Context, c *sql.Conn, members []*member) error {
 	if len(members) == 0 {
 		return nil
 	}

@@ -70,7 +70,7 @@ func (m *member) readWithOthers(ctx context.Context, parts []*ownership) (more b
 		err = ctx.Err()
 	}
 	m.joinEpoch() // the query may have run in a later one
-	return m.acceptAll(parts, own.pages, err)
+	return acceptAll(parts, own.pages, err)
 }
 
 // take returns the readers of the next query. After nil, the next reader must start readForAll.

@@ -25,22 +25,21 @@ func (o *ownership) stopped() (incident.Stop, bool) {
 	return o.watch.Check(s)
 }
 
-// logStops logs which partitions have stopped.
-func (m *member) logStops() {
-	for _, o := range m.owned {
-		if stop, stopped := o.stopped(); stopped && o.watch.MayLog() {
-			m.transport.cfg.logger.Warn("partition stopped behind an unfinished message", "topic", m.topic.name, "group", m.group,
-				"partition", o.part, "position", stop.Oldest, stop.Limit, stop.Value, "remedy", stop.Remedy())
-		}
+// logStop logs that the partition has stopped, if it has.
+func (o *ownership) logStop() {
+	if stop, stopped := o.stopped(); stopped && o.watch.MayLog() {
+		m := o.member
+		m.transport.cfg.logger.Warn("partition stopped behind an unfinished message", "topic", m.topic.name, "group", m.group,
+			"partition", o.part, "position", stop.Oldest, stop.Limit, stop.Value, "remedy", stop.Remedy())
 	}
 }
 
 // checkStops returns an error for each partition that has stopped.
-func (m *member) checkStops() error {
+func checkStops(all []*ownership) error {
 	var errs []error
-	for _, o := range slices.SortedFunc(slices.Values(m.ownerships()), func(a, b *ownership) int { return cmp.Compare(a.part, b.part) }) {
+	for _, o := range slices.SortedFunc(slices.Values(all), func(a, b *ownership) int { return cmp.Compare(a.part, b.part) }) {
 		if stop, stopped := o.stopped(); stopped {
-			errs = append(errs, fmt.Errorf("group %q has stopped in partition %d of topic %q, because %s", m.group, o.part, m.topic.name, stop.Reason("position")))
+			errs = append(errs, fmt.Errorf("group %q has stopped in partition %d of topic %q, because %s", o.member.group, o.part, o.member.topic.name, stop.Reason("position")))
 		}
 	}
 	return errors.Join(errs...)

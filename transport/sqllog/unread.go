@@ -5,6 +5,7 @@ import (
 	"database/sql"
 	"time"
 
+	"github.com/seambus/seambus/internal/flow/clock"
 	"github.com/seambus/seambus/internal/observe/sharedlog"
 )
 
@@ -20,7 +21,7 @@ func (t *Transport) watchUnread(ctx context.Context, tp *topic) {
 		return
 	}
 	t.start(func() {
-		if wait(t.ctx, unreadAfter); t.ctx.Err() != nil {
+		if clock.Sleep(t.ctx, unreadAfter); t.ctx.Err() != nil {
 			return
 		}
 		var groups int

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/seambus/seambus/internal/db/dbpool"
+	"github.com/seambus/seambus/internal/flow/clock"
 )
 
 // This file has what the [keeper] does by itself: it pings the kept connection, replaces it, and closes it.
@@ -56,7 +57,7 @@ func (k *keeper) changeConnections(ctx context.Context) {
 	if keepTime == 0 {
 		return
 	}
-	for wait(ctx, keepTime); ctx.Err() == nil; wait(ctx, keepTime) {
+	for clock.Sleep(ctx, keepTime); ctx.Err() == nil; clock.Sleep(ctx, keepTime) {
 		if err := k.store.Pool.Do(ctx, k.changeConnection); err != nil && ctx.Err() == nil {
 			k.unchanged(err)
 		}

@@ -113,7 +113,7 @@ func TestReceiveWithTheProgramsClientGetsAnAnswerThatBeginsEarly(t *testing.T) {
 	}
 	defer tr.Close()
 	ctx := httptrace.WithClientTrace(t.Context(), &httptrace.ClientTrace{WroteRequest: func(w httptrace.WroteRequestInfo) { wrote <- w.Err }})
-	s := &source{client: tr.client, cfg: &tr.cfg, queue: &queue{url: server.URL}, polls: ctx}
+	s := &source{client: tr.client, cfg: tr.cfg, queue: &queue{url: server.URL}, polls: ctx}
 
 	msgs, err := s.poll(1)
 	if len(msgs) != 1 || err != nil || writeErr != nil {

@@ -145,7 +145,7 @@ func (t *Transport) span(ctx context.Context, from Queue, topic string) (*queue,
 	q.verbatim = true
 	r, err := t.route(ctx, topic)
 	if err == nil {
-		err = t.noCircle(ctx, q, r)
+		err = t.topics.noCircle(ctx, q, r)
 	}
 	if err != nil {
 		return nil, nil, ended(ctx, err)
@@ -155,10 +155,10 @@ func (t *Transport) span(ctx context.Context, from Queue, topic string) (*queue,
 	}
 	r.tries = 0 // messages that cannot be published yet are kept, since returning them would count as a receive
 	r.call = noting(t.cfg.log.With("topic", topic, "queue", q.name), r.call)
-	return q, newSender(&t.cfg, r), nil
+	return q, newSender(t.cfg, r), nil
 }
 
-func (t *Transport) noCircle(ctx context.Context, q *queue, r route) error {
+func (t *snsTopics) noCircle(ctx context.Context, q *queue, r route) error {
 	circle := r.queue != nil && r.queue.arn == q.arn
 	if r.snsTopic != "" {
 		found, err := t.findSubscription(ctx, q, r.snsTopic)

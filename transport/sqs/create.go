@@ -31,7 +31,7 @@ func (s *Settings) CreateMissing(ctx context.Context, needs transport.Needs) err
 	errs := together.Each(needs.Subscriptions, func(sub transport.Subscription) error {
 		q, err := t.subscribeTo(ctx, topicGroup{sub.Topic, sub.Group})
 		if err == nil && t.cfg.fansOut(sub.Topic) {
-			err = t.deliverable(ctx, q, t.knownARN(sub.Topic), q.attrs["Policy"])
+			err = t.topics.deliverable(ctx, q, t.topics.knownARN(sub.Topic), q.attrs["Policy"])
 		}
 		if err == nil {
 			found.Add(t.Locate(sub.Topic, sub.Group) + " exists")

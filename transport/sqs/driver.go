@@ -61,7 +61,7 @@ func (*Settings) Scheme() string { return "sqs" }
 // Capabilities returns the capabilities of a transport with these settings.
 func (s *Settings) Capabilities() transport.Capabilities {
 	cfg, _ := s.config() // Check reports what is wrong
-	return (&Transport{cfg: cfg}).Capabilities()
+	return (&Transport{cfg: &cfg}).Capabilities()
 }
 
 func (s *Settings) defaultBytes() int {

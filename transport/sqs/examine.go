@@ -129,8 +129,8 @@ func (s *Settings) examineDelivery(ctx context.Context, t *Transport, tg topicGr
 	if !t.cfg.fansOut(tg.topic) {
 		return nil
 	}
-	if arn := t.knownARN(tg.topic); arn != "" {
-		switch attrs, err := t.topicAttributes(ctx, arn); {
+	if arn := t.topics.knownARN(tg.topic); arn != "" {
+		switch attrs, err := t.topics.topicAttributes(ctx, arn); {
 		case sqsapi.NotFound(err) && s.TopicARNs[tg.topic] != "":
 			return fmt.Errorf("SNS topic %q does not exist; %w", arn, errExternal)
 		case err != nil:
@@ -145,18 +145,18 @@ func (s *Settings) examineDelivery(ctx context.Context, t *Transport, tg topicGr
 	if q == nil {
 		return nil // reported already
 	}
-	arn, text := t.knownARN(tg.topic), q.attrs["Policy"]
+	arn, text := t.topics.knownARN(tg.topic), q.attrs["Policy"]
 	if s.changesPolicy(q) {
 		merged, _ := mergePolicy(text, q.arn, arn) // subscribeTo has returned the error
 		text = cmp.Or(merged, text)
 	} else if arn == "" && s.Create {
 		t.cfg.warn(fmt.Sprintf("it is unknown whether the policy of queue %q lets SNS deliver: check again when the SNS topic exists", q.name))
 	}
-	return t.deliverable(ctx, q, arn, text)
+	return t.topics.deliverable(ctx, q, arn, text)
 }
 
 // deliverable returns the obstacles between an SNS topic and a queue, and reports what it cannot judge.
-func (t *Transport) deliverable(ctx context.Context, q *queue, arn, policyText string) error {
+func (t *snsTopics) deliverable(ctx context.Context, q *queue, arn, policyText string) error {
 	wrong, unknown := t.obstacles(ctx, q, arn, policyText)
 	for _, text := range unknown {
 		t.cfg.warn(text)

@@ -14,6 +14,7 @@ import (
 	awssns "github.com/aws/aws-sdk-go-v2/service/sns"
 	snstypes "github.com/aws/aws-sdk-go-v2/service/sns/types"
 
+	"github.com/seambus/seambus/internal/flow/clock"
 	"github.com/seambus/seambus/transport/internal/sqsapi"
 )
 
@@ -62,7 +63,7 @@ func withoutLabel(dataType string) string {
 // feed makes sure that the queue receives the topic's messages. The queue's policy must allow the
 // topic, and the queue must be subscribed.
 func (t *Transport) feed(ctx context.Context, tg topicGroup, q *queue) error {
-	arn, err := t.topicARN(ctx, tg.topic)
+	arn, err := t.topics.topicARN(ctx, tg.topic)
 	if err != nil {
 		return err
 	}
@@ -71,11 +72,11 @@ func (t *Transport) feed(ctx context.Context, tg topicGroup, q *queue) error {
 	}
 	if !t.cfg.dry { // Examine reports these itself
 		// This comes before attach, because producers begin to publish when they see a subscription.
-		if wrong, _ := t.obstacles(ctx, q, arn, q.attrs["Policy"]); wrong != nil {
+		if wrong, _ := t.topics.obstacles(ctx, q, arn, q.attrs["Policy"]); wrong != nil {
 			return errors.Join(wrong...)
 		}
 	}
-	return t.attach(ctx, q, arn, t.cfg.queues[tg].AllowFilter)
+	return t.topics.attach(ctx, q, arn, t.cfg.queues[tg].AllowFilter)
 }
 
 // changesPolicy reports whether the transport may add to the policy of a queue.
@@ -101,7 +102,7 @@ func (t *Transport) letIn(ctx context.Context, q *queue, arn string) error {
 		case try == policyTries:
 			return fmt.Errorf("policy of queue %q: another program changes it at the same time and removes the statement for %q", q.name, arn)
 		}
-		if try > 0 && !pause(ctx, time.Second<<(try-1)) { // SQS may return the old policy for up to a minute
+		if try > 0 && !clock.Sleep(ctx, time.Second<<(try-1)) { // SQS may return the old policy for up to a minute
 			return fmt.Errorf("policy of queue %q: %w", q.name, ctx.Err())
 		}
 		if try%2 == 0 { // only read every other time, because writing an old policy would undo changes by others
@@ -112,16 +113,6 @@ func (t *Transport) letIn(ctx context.Context, q *queue, arn string) error {
 		if err := t.readAttributes(ctx, q); err != nil {
 			return err
 		}
-	}
-}
-
-// pause waits for the time d. It returns false if ctx ends first.
-func pause(ctx context.Context, d time.Duration) bool {
-	select {
-	case <-time.After(d):
-		return true
-	case <-ctx.Done():
-		return false
 	}
 }
 
@@ -161,7 +152,7 @@ func mergePolicy(current, queueARN, topicARN string) (string, error) {
 
 // attach subscribes the queue to the topic. If several processes do this at the same time, SNS
 // creates only one subscription.
-func (t *Transport) attach(ctx context.Context, q *queue, arn string, allowFilter bool) error {
+func (t *snsTopics) attach(ctx context.Context, q *queue, arn string, allowFilter bool) error {
 	switch found, err := t.findSubscription(ctx, q, arn); {
 	case err != nil:
 		return err
@@ -193,7 +184,7 @@ const pendingConfirmation = "PendingConfirmation"
 func (s subscription) confirmed() bool { return awsarn.IsARN(s.arn) }
 
 // subscriptions lists the subscriptions of an SNS topic. It ends after an error.
-func (t *Transport) subscriptions(ctx context.Context, arn string) iter.Seq2[subscription, error] {
+func (t *snsTopics) subscriptions(ctx context.Context, arn string) iter.Seq2[subscription, error] {
 	return func(yield func(subscription, error) bool) {
 		in := &awssns.ListSubscriptionsByTopicInput{TopicArn: &arn}
 		for pages := awssns.NewListSubscriptionsByTopicPaginator(t.cfg.TopicClient, in); pages.HasMorePages(); {
@@ -213,7 +204,7 @@ func (t *Transport) subscriptions(ctx context.Context, arn string) iter.Seq2[sub
 
 // findSubscription returns the queue's confirmed subscription. Otherwise it returns another entry of the
 // queue, or the zero value.
-func (t *Transport) findSubscription(ctx context.Context, q *queue, arn string) (found subscription, err error) {
+func (t *snsTopics) findSubscription(ctx context.Context, q *queue, arn string) (found subscription, err error) {
 	for s, err := range t.subscriptions(ctx, arn) {
 		switch {
 		case err != nil:
@@ -235,7 +226,7 @@ const (
 	filterScope  = "FilterPolicyScope"
 )
 
-func (t *Transport) subscriptionAttributes(ctx context.Context, arn string) (map[string]string, error) {
+func (t *snsTopics) subscriptionAttributes(ctx context.Context, arn string) (map[string]string, error) {
 	out, err := t.cfg.TopicClient.GetSubscriptionAttributes(ctx, &awssns.GetSubscriptionAttributesInput{SubscriptionArn: &arn}, inRegionOf(arn))
 	if err != nil {
 		return nil, sqsapi.OfCall(err)
@@ -244,7 +235,7 @@ func (t *Transport) subscriptionAttributes(ctx context.Context, arn string) (map
 }
 
 // checkSubscription returns an error if SNS would drop or wrap messages, unless the key alter corrects that.
-func (t *Transport) checkSubscription(ctx context.Context, q *queue, arn string, allowFilter bool) error {
+func (t *snsTopics) checkSubscription(ctx context.Context, q *queue, arn string, allowFilter bool) error {
 	attrs, err := t.subscriptionAttributes(ctx, arn)
 	if err != nil {
 		return fmt.Errorf("read the subscription of queue %q: %w", q.name, err)
@@ -275,7 +266,7 @@ func (t *Transport) checkSubscription(ctx context.Context, q *queue, arn string,
 	return errors.Join(errs...)
 }
 
-func (t *Transport) alterSubscription(ctx context.Context, q *queue, arn, name, value string) error {
+func (t *snsTopics) alterSubscription(ctx context.Context, q *queue, arn, name, value string) error {
 	if t.cfg.dry {
 		return nil
 	}

@@ -50,13 +50,13 @@ func (t *Transport) requireNoFilter(ctx context.Context, topic string) error {
 	if r, found := stored.(refusal); found && time.Since(r.at) < filtersKnownFor {
 		return r.err
 	}
-	if err = t.findFilter(ctx, topic); ctx.Err() == nil {
+	if err = t.topics.findFilter(ctx, topic); ctx.Err() == nil {
 		t.filters.Store(topic, refusal{err, time.Now()})
 	}
 	return err
 }
 
-func (t *Transport) findFilter(ctx context.Context, topic string) error {
+func (t *snsTopics) findFilter(ctx context.Context, topic string) error {
 	arn, err := t.topicARN(ctx, topic)
 	if err != nil {
 		return err

@@ -44,7 +44,7 @@ func (t *Transport) identify(ctx context.Context, topic, group string) (id trans
 	if id.Topic = id.Group; !fansOut {
 		return id, nil
 	}
-	arn, err := t.existingARN(ctx, topic)
+	arn, err := t.topics.existingARN(ctx, topic)
 	if id.Topic = arn; arn == "" {
 		id.Topic, id.Address = "topic "+t.cfg.snsName(topic), whereNamed
 	}
@@ -52,8 +52,8 @@ func (t *Transport) identify(ctx context.Context, topic, group string) (id trans
 }
 
 // existingARN returns the ARN of a topic's SNS topic, or "" if that was never seen. It creates nothing.
-func (t *Transport) existingARN(ctx context.Context, topic string) (string, error) {
-	if arn := cmp.Or(t.knownARN(topic), t.topics.seenARN(t.cfg.snsName(topic))); arn != "" { // a name always gets the same ARN
+func (t *snsTopics) existingARN(ctx context.Context, topic string) (string, error) {
+	if arn := cmp.Or(t.knownARN(topic), t.list.seenARN(t.cfg.snsName(topic))); arn != "" { // a name always gets the same ARN
 		return arn, nil
 	}
 	return t.findTopic(ctx, t.cfg.snsName(topic))

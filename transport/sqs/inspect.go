@@ -43,15 +43,15 @@ func (t *Transport) findMissing(ctx context.Context, tg topicGroup) (string, err
 	if err != nil || !t.cfg.fansOut(tg.topic) {
 		return "", err
 	}
-	arn := t.knownARN(tg.topic)
+	arn := t.topics.knownARN(tg.topic)
 	if arn == "" {
-		if arn, err = t.findTopic(ctx, t.cfg.snsName(tg.topic)); err != nil {
+		if arn, err = t.topics.findTopic(ctx, t.cfg.snsName(tg.topic)); err != nil {
 			return "", err
 		}
 	}
 	var found subscription
 	if arn != "" {
-		found, err = t.findSubscription(ctx, q, arn)
+		found, err = t.topics.findSubscription(ctx, q, arn)
 	}
 	switch {
 	case arn == "", sqsapi.NotFound(err):
@@ -61,7 +61,7 @@ func (t *Transport) findMissing(ctx context.Context, tg topicGroup) (string, err
 	case !found.confirmed():
 		return fmt.Sprintf("the subscription of queue %s to %s", q.name, arn), nil
 	}
-	switch attrs, err := t.subscriptionAttributes(ctx, found.arn); {
+	switch attrs, err := t.topics.subscriptionAttributes(ctx, found.arn); {
 	case sqsapi.Denied(err): // an operator may have fewer rights than the service
 		return "", nil
 	case err != nil:

@@ -8,7 +8,7 @@ import (
 
 // obstacles returns what keeps SNS from delivering to a queue with this policy, and what cannot be
 // judged. SNS tells the publisher none of this. arn is empty if the topic does not exist yet.
-func (t *Transport) obstacles(ctx context.Context, q *queue, arn, policyText string) (wrong []error, unknown []string) {
+func (t *snsTopics) obstacles(ctx context.Context, q *queue, arn, policyText string) (wrong []error, unknown []string) {
 	const keyRights = "allows sns.amazonaws.com kms:GenerateDataKey and kms:Decrypt"
 	switch key := q.attrs["KmsMasterKeyId"]; {
 	case strings.HasSuffix(key, "alias/aws/sqs"):

@@ -73,7 +73,7 @@ func newPublishCall(n int) *publishCall {
 
 // check validates a message. After an invalid message it skips later ones of the same key.
 func (c *publishCall) check(t *Transport, topic string, i int, msg *message.Message) {
-	cfg, key := &t.cfg, transport.Key(msg)
+	cfg, key := t.cfg, transport.Key(msg)
 	if c.failed[key] {
 		c.errs[i] = transport.ErrSkipped
 		return

@@ -68,7 +68,7 @@ func (t *Transport) open(ctx context.Context, sub *delivery.Subscription) (deliv
 // end.
 func newSource(ctx context.Context, t *Transport, q *queue, sub *delivery.Subscription) *source {
 	s := &source{
-		client: t.client, cfg: &t.cfg, queue: q, sub: sub, board: t.board,
+		client: t.client, cfg: t.cfg, queue: q, sub: sub, board: t.board,
 		log:     t.cfg.log.With("topic", sub.Topic(), "group", sub.Group(), "queue", q.name),
 		beating: make(chan struct{}), lanes: make(map[string][]*held), held: make(map[string]*held), pollers: 1, idle: make(chan struct{}),
 		done: recent.New[string, struct{}](finishedMemory, maxFinished), acks: pace{lease: t.cfg.Lease},

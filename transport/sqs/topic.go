@@ -50,9 +50,18 @@ func inRegionOf(arn string) func(*awssns.Options) {
 	return func(o *awssns.Options) { o.Region = cmp.Or(parsed.Region, o.Region) }
 }
 
+// snsTopics finds and creates the topics of SNS, and their subscriptions.
+type snsTopics struct {
+	cfg  *config
+	list topicList
+
+	mu   sync.Mutex
+	arns map[string]string // by topic
+}
+
 // topicARN finds the SNS topic of a topic. It creates a missing one if that is configured. The
 // caller must have the lock of resolve.
-func (t *Transport) topicARN(ctx context.Context, topic string) (string, error) {
+func (t *snsTopics) topicARN(ctx context.Context, topic string) (string, error) {
 	if arn := t.knownARN(topic); arn != "" {
 		return arn, nil
 	}
@@ -71,15 +80,15 @@ func (t *Transport) topicARN(ctx context.Context, topic string) (string, error) 
 }
 
 // knownARN returns the ARN of a topic's SNS topic, or "" if the transport has not found it yet.
-func (t *Transport) knownARN(topic string) string {
+func (t *snsTopics) knownARN(topic string) string {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	return cmp.Or(t.cfg.TopicARNs[topic], t.arns[topic])
 }
 
 // findTopic returns the ARN of the SNS topic with this name, or "" if it does not exist.
-func (t *Transport) findTopic(ctx context.Context, name string) (string, error) {
-	arn, err := t.topics.find(ctx, t.cfg.TopicClient, name)
+func (t *snsTopics) findTopic(ctx context.Context, name string) (string, error) {
+	arn, err := t.list.find(ctx, t.cfg.TopicClient, name)
 	if err != nil {
 		return "", fmt.Errorf("look up SNS topic %q: %w", name, sqsapi.OfCall(err))
 	}
@@ -135,7 +144,7 @@ func (l *topicList) find(ctx context.Context, client TopicClient, name string) (
 	return l.arns[name], nil
 }
 
-func (t *Transport) createTopic(ctx context.Context, name string) (string, error) {
+func (t *snsTopics) createTopic(ctx context.Context, name string) (string, error) {
 	if !t.cfg.Create {
 		return "", missing("SNS topic %q", name)
 	}
@@ -151,7 +160,7 @@ func (t *Transport) createTopic(ctx context.Context, name string) (string, error
 	return aws.ToString(out.TopicArn), nil
 }
 
-func (t *Transport) topicAttributes(ctx context.Context, arn string) (map[string]string, error) {
+func (t *snsTopics) topicAttributes(ctx context.Context, arn string) (map[string]string, error) {
 	ctx, cancel := context.WithTimeout(ctx, t.cfg.timeout)
 	defer cancel()
 	out, err := t.cfg.TopicClient.GetTopicAttributes(ctx, &awssns.GetTopicAttributesInput{TopicArn: &arn}, inRegionOf(arn))
@@ -162,7 +171,7 @@ func (t *Transport) topicAttributes(ctx context.Context, arn string) (map[string
 }
 
 // topicBytes returns the largest message, and the largest batch, that an SNS topic accepts.
-func (t *Transport) topicBytes(ctx context.Context, arn string) (int, error) {
+func (t *snsTopics) topicBytes(ctx context.Context, arn string) (int, error) {
 	attrs, err := t.topicAttributes(ctx, arn)
 	if err != nil {
 		return 0, err
@@ -183,7 +192,7 @@ var errSmallTopic = errors.New("raise MaximumMessageSize of all its queues and t
 
 // routeToTopic returns the route to an SNS topic. With the default size it does not read the topic's
 // limit, which needs a further right.
-func (t *Transport) routeToTopic(ctx context.Context, arn string) (route, error) {
+func (t *snsTopics) routeToTopic(ctx context.Context, arn string) (route, error) {
 	r := route{call: sendToTopic(t.cfg.TopicClient, arn), bytes: fanoutMessageBytes, tries: sendTries, snsTopic: arn}
 	if t.cfg.MessageBytes == nil && !t.cfg.dry {
 		return r, nil

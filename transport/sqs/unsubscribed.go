@@ -23,7 +23,7 @@ func (c *config) needsSubscription(topic string) bool {
 }
 
 // unsubscribed reports whether the SNS topic of a topic exists and has no confirmed subscription.
-func (t *Transport) unsubscribed(ctx context.Context, topic string) (bool, error) {
+func (t *snsTopics) unsubscribed(ctx context.Context, topic string) (bool, error) {
 	arn, err := t.existingARN(ctx, topic)
 	if arn == "" {
 		return false, err
@@ -54,7 +54,7 @@ type refusal struct {
 func (t *Transport) requireSubscription(ctx context.Context, topic string) error {
 	asking, cancel := context.WithTimeout(ctx, t.cfg.timeout)
 	defer cancel()
-	none, err := t.unsubscribed(asking, topic)
+	none, err := t.topics.unsubscribed(asking, topic)
 	switch {
 	case none:
 		err = unread.Error(t.cfg.destination(topic) + " has no subscription: " + subscribeFirst)
@@ -94,7 +94,7 @@ func (t *Transport) examineSubscriptions(ctx context.Context, needs transport.Ne
 		none := false
 		if err == nil {
 			defer unlock()
-			none, err = t.unsubscribed(turn, topic)
+			none, err = t.topics.unsubscribed(turn, topic)
 		}
 		if err != nil {
 			warnings.Add(fmt.Sprintf("it is unknown whether %s has a subscription: %v", t.cfg.destination(topic), err))

@@ -16,17 +16,17 @@ func (s *Subscription) Monitor() *consume.Monitor { return s.monitor }
 
 // watchFailures notes for seambus status whether the event fails, and whether it waits on the broker. err
 // is the result of apply.
-func (c *consumer) watchFailures(msg *message.Message, k consume.Key, v consume.Verdict, err error) {
-	if c.Attached == nil { // without an inbox no report is written
+func (s *Subscription) watchFailures(msg *message.Message, k consume.Key, v consume.Verdict, err error) {
+	if s.Attached == nil { // without an inbox no report is written
 		return
 	}
 	if err != nil && consume.Of(msg).Parked.Sequence == 0 {
-		c.monitor.Retrying.Note(envelopeOf(msg), v)
+		s.monitor.Retrying.Note(envelopeOf(msg), v)
 	} else {
-		c.monitor.Retrying.Forget(k.Source, k.ID)
+		s.monitor.Retrying.Forget(k.Source, k.ID)
 	}
 	if cause := cmp.Or(err, v.Cause); cause != nil && wasTried(v, cause) {
-		c.monitor.Failed(consume.ExampleOf(envelopeOf(msg), cause), errors.Is(cause, event.ErrUnavailable))
+		s.monitor.Failed(consume.ExampleOf(envelopeOf(msg), cause), errors.Is(cause, event.ErrUnavailable))
 	}
 }
 

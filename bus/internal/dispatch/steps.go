@@ -17,6 +17,7 @@ import (
 	"github.com/seambus/seambus/internal/db/dialect"
 	"github.com/seambus/seambus/internal/db/failover"
 	"github.com/seambus/seambus/internal/events/header"
+	"github.com/seambus/seambus/internal/flow/clock"
 	"github.com/seambus/seambus/internal/flow/stopping"
 	"github.com/seambus/seambus/internal/recent"
 )
@@ -132,10 +133,7 @@ func (c *consumer) awaitWithResult(msg *message.Message, pause time.Duration, si
 	c.admission.yieldOn(e, c.standby)
 	defer c.admission.yieldOn(e, nil)
 	ctx := msg.Context()
-	select {
-	case <-time.After(pause):
-	case <-ctx.Done():
-	}
+	clock.Sleep(ctx, pause)
 	for silent && ctx.Err() == nil { // a route that drops packets begins no outage
 		select {
 		case <-time.After(time.Second):
@@ -165,7 +163,7 @@ func (c *consumer) callFirst(ctx context.Context, msg *message.Message) error {
 	if err != nil {
 		return err
 	}
-	c.useRate(msg)
+	c.rate.use(msg)
 	result, err := c.Handlers[eventType].first(ctx, e)
 	if err == nil {
 		state.Called = &consume.Called{Result: result, Took: time.Since(began)}

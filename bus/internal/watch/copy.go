@@ -11,6 +11,7 @@ import (
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/internal/consume"
 	"github.com/seambus/seambus/internal/events/metadata"
+	"github.com/seambus/seambus/internal/flow/clock"
 	"github.com/seambus/seambus/internal/flow/quiet"
 	"github.com/seambus/seambus/internal/flow/stopping"
 	"github.com/seambus/seambus/internal/safetext/errtext"
@@ -83,7 +84,7 @@ func (fs *Feeds) Tend(ctx context.Context) {
 			f.tellLosses(last)
 		}
 	}()
-	for swept := time.Now(); sleep(ctx, every); {
+	for swept := time.Now(); clock.Sleep(ctx, every); {
 		for _, f := range fs.all {
 			f.tellLosses(ctx)
 		}

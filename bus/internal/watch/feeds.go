@@ -185,12 +185,3 @@ func (f *Feed) signal() {
 
 // retryPause follows an error of the database, or an outage in decoding.
 const retryPause = time.Second
-
-// sleep waits for d. It returns false if ctx has ended.
-func sleep(ctx context.Context, d time.Duration) bool {
-	select {
-	case <-time.After(d):
-	case <-ctx.Done():
-	}
-	return ctx.Err() == nil
-}

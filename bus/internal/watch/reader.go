@@ -12,6 +12,7 @@ import (
 
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/internal/consume"
+	"github.com/seambus/seambus/internal/flow/clock"
 	"github.com/seambus/seambus/internal/flow/quiet"
 	"github.com/seambus/seambus/internal/private"
 	"github.com/seambus/seambus/internal/safetext/errtext"
@@ -45,7 +46,7 @@ func (f *Feed) read(ctx context.Context) {
 				f.log.WarnContext(ctx, "watchers cannot read events, trying again", "error", errtext.Clean(err))
 			}
 			failing = true
-			sleep(ctx, retryPause)
+			clock.Sleep(ctx, retryPause)
 			continue
 		}
 		if polls && len(page.Copies) > 0 && len(f.wake) == 0 {
@@ -58,7 +59,7 @@ func (f *Feed) read(ctx context.Context) {
 			old := !c.Published.IsZero() && c.Published.Before(f.oldest)
 			f.missed = f.missed || old // it only seems old if this process's clock is ahead
 			for ctx.Err() == nil && !old && !f.deliver(ctx, c) {
-				sleep(ctx, retryPause)
+				clock.Sleep(ctx, retryPause)
 			}
 		}
 		if !page.More && !f.missed {

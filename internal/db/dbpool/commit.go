@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/seambus/seambus/internal/db/dialect"
+	"github.com/seambus/seambus/internal/flow/clock"
 )
 
 // A COMMIT may be slow for good reasons: deferred triggers run, or the server waits for a standby.
@@ -129,10 +130,8 @@ func (t *Tx) awaitSilence(ctx context.Context) {
 	}
 	began, half := time.Now(), t.watch.patience/2
 	for busy := true; busy; {
-		select {
-		case <-ctx.Done():
+		if !clock.Sleep(ctx, half) {
 			return
-		case <-time.After(half):
 		}
 		asking, stop := context.WithTimeout(ctx, half)
 		busy = (t.ctx.Err() == nil || t.watch.beyondCaller.Load()) && t.stillCommits(asking, time.Since(began))

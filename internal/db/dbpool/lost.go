@@ -3,6 +3,8 @@ package dbpool
 import (
 	"context"
 	"time"
+
+	"github.com/seambus/seambus/internal/flow/clock"
 )
 
 // A process has lost its database if the probe knows an outage, or if the route drops packets. In the
@@ -66,13 +68,13 @@ func (p *Probe) awaitTrouble(ctx context.Context) (since time.Time, awaitEnd fun
 	if p.Silent(ctx) {
 		return a.since, p.awaitAnswer
 	}
-	pause(ctx, pingPause) // a lock can cause many timeouts
+	clock.Sleep(ctx, pingPause) // a lock can cause many timeouts
 	return time.Time{}, nil
 }
 
 func (p *Probe) awaitAnswer(ctx context.Context) {
 	for p.silent(ctx) && ctx.Err() == nil {
-		pause(ctx, probePauseMost)
+		clock.Sleep(ctx, probePauseMost)
 	}
 	p.Await(ctx, nil) // an outage may have begun meanwhile
 }
@@ -117,11 +119,4 @@ func (p *Probe) Recovering() bool {
 	}
 	at := p.shared.recovered.Load()
 	return at != nil && time.Now().Before(*at)
-}
-
-func pause(ctx context.Context, d time.Duration) {
-	select {
-	case <-time.After(d):
-	case <-ctx.Done():
-	}
 }

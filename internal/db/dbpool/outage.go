@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/seambus/seambus/internal/db/dialect"
+	"github.com/seambus/seambus/internal/flow/clock"
 	"github.com/seambus/seambus/internal/safetext/errtext"
 )
 
@@ -192,9 +193,7 @@ func (p *Probe) next(ctx context.Context, suspicion error) error {
 	}
 	if s.coming.Load() == awaited {
 		if o := s.outage.Load(); o != nil {
-			select {
-			case <-time.After(o.untilDue()):
-			case <-ctx.Done():
+			if !clock.Sleep(ctx, o.untilDue()) {
 				return nil
 			}
 		}

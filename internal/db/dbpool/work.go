@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/seambus/seambus/internal/db/dialect"
+	"github.com/seambus/seambus/internal/flow/clock"
 	"github.com/seambus/seambus/internal/observe/stall"
 	"github.com/seambus/seambus/internal/safetext/errtext"
 )
@@ -87,7 +88,7 @@ func (p *Probe) worksWithoutLogins(ctx context.Context, err error) bool {
 		if wait > probePauseMost || conns.open() <= conns.Kept() {
 			return false
 		}
-		pause(ctx, wait)
+		clock.Sleep(ctx, wait)
 		if err = p.ping(ctx); err == nil {
 			return true
 		}
@@ -157,7 +158,7 @@ func (p *Probe) Watch(ctx context.Context) {
 	case <-ctx.Done():
 	}
 	for usedSince, failing := p.pool.conns.watchUse(), false; ctx.Err() == nil; {
-		pause(ctx, watchEvery)
+		clock.Sleep(ctx, watchEvery)
 		if used := s.used.Swap(false) || !s.hasRoles() && usedSince(); !used || ctx.Err() != nil {
 			continue
 		}

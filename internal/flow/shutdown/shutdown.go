@@ -32,6 +32,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/seambus/seambus/internal/flow/clock"
 	"github.com/seambus/seambus/internal/safetext/errtext"
 )
 
@@ -198,10 +199,7 @@ func (o *Owner) stopService(live context.Context, stopServer func()) {
 	defer draining.Wait()
 	draining.Go(func() { _ = o.parts.Bus.Shutdown(deadline) }) // Run of the bus returns the same error
 
-	select {
-	case <-time.After(notice):
-	case <-live.Done():
-	}
+	clock.Sleep(live, notice)
 	o.stopServing()
 	stopServer()
 

@@ -19,6 +19,8 @@ import (
 	"context"
 	"sync"
 	"time"
+
+	"github.com/seambus/seambus/internal/flow/clock"
 )
 
 const (
@@ -108,10 +110,7 @@ func (s *Signal) AwaitOthers(ctx context.Context, othersWork func(context.Contex
 		case time.Since(since) >= s.handOverAfter:
 			return ctx.Err() == nil
 		}
-		select {
-		case <-time.After(s.handOverAfter / checks):
-		case <-ctx.Done():
-		}
+		clock.Sleep(ctx, s.handOverAfter/checks)
 	}
 	return false
 }

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/seambus/seambus/inbox"
+	"github.com/seambus/seambus/internal/flow/clock"
 	"github.com/seambus/seambus/internal/ops/fleet"
 	"github.com/seambus/seambus/internal/safetext/errtext"
 	"github.com/seambus/seambus/internal/store/inboxstore"
@@ -137,10 +138,8 @@ func (w *Watcher) readAges(ctx context.Context, facts []Facts) {
 func (w *Watcher) answerWaiting(ctx context.Context, open []question) {
 	open = slices.DeleteFunc(open, func(q question) bool { return w.answer(ctx, q) })
 	for i := 0; i < recounts && len(open) > 0; i++ {
-		select {
-		case <-ctx.Done():
+		if !clock.Sleep(ctx, recountPause) {
 			return
-		case <-time.After(recountPause):
 		}
 		open = slices.DeleteFunc(open, func(q question) bool { return !q.recount(ctx) || w.answer(ctx, q) })
 	}

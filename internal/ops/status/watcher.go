@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/seambus/seambus/internal/flow/clock"
 	"github.com/seambus/seambus/internal/ops/fleet"
 )
 
@@ -54,10 +55,7 @@ func NewWatcher(services []fleet.Service) *Watcher {
 func (w *Watcher) Run(ctx context.Context, every time.Duration) {
 	for ctx.Err() == nil {
 		w.Look(ctx)
-		select {
-		case <-ctx.Done():
-		case <-time.After(every):
-		}
+		clock.Sleep(ctx, every)
 	}
 }
 

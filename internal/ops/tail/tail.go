@@ -9,6 +9,7 @@ import (
 	"github.com/ThreeDotsLabs/watermill/message"
 
 	"github.com/seambus/seambus/internal/broker"
+	"github.com/seambus/seambus/internal/flow/clock"
 )
 
 // Page is what a [Source] has got since its last call.
@@ -41,9 +42,7 @@ func Follow(ctx context.Context, sources []Source, show func(Page) error) error 
 				pause = 0
 			}
 		}
-		select {
-		case <-time.After(pause):
-		case <-ctx.Done():
+		if !clock.Sleep(ctx, pause) {
 			return ctx.Err()
 		}
 	}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/seambus/seambus/internal/broker"
 	"github.com/seambus/seambus/internal/db/dialect"
+	"github.com/seambus/seambus/internal/flow/clock"
 	"github.com/seambus/seambus/transport"
 )
 
@@ -89,10 +90,7 @@ func (r *Reader) Watch(ctx context.Context) {
 		for _, name := range r.cfg.Topics {
 			r.outage.answered(r.probe(ctx, name))
 		}
-		select {
-		case <-time.After(probeEvery):
-		case <-ctx.Done():
-		}
+		clock.Sleep(ctx, probeEvery)
 	}
 }
 

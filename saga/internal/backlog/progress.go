@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/internal/flow/clock"
 	"github.com/seambus/seambus/transport"
 )
 
@@ -203,9 +204,7 @@ func (r *Reader) Measure(ctx context.Context) {
 			return
 		}
 		for r.measureAll(ctx) {
-			select {
-			case <-time.After(roundEvery):
-			case <-ctx.Done():
+			if !clock.Sleep(ctx, roundEvery) {
 				return
 			}
 		}

@@ -29,6 +29,7 @@ import (
 
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/internal/broker"
+	"github.com/seambus/seambus/internal/flow/clock"
 	"github.com/seambus/seambus/internal/flow/outboxlink"
 	"github.com/seambus/seambus/internal/private"
 	"github.com/seambus/seambus/internal/store/inboxstore"
@@ -166,9 +167,7 @@ func (r *Reader) Read(ctx context.Context, notBefore time.Time) (*View, error) {
 		if !r.last.Began.Before(notBefore) {
 			return r.last, nil
 		}
-		select {
-		case <-time.After(left):
-		case <-ctx.Done():
+		if !clock.Sleep(ctx, left) {
 			return nil, context.Cause(ctx)
 		}
 	}

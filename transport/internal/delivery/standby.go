@@ -5,6 +5,7 @@ import (
 	"math"
 	"time"
 
+	"github.com/seambus/seambus/internal/flow/clock"
 	"github.com/seambus/seambus/internal/flow/standby"
 	"github.com/seambus/seambus/internal/flow/stopping"
 )
@@ -35,7 +36,7 @@ func (sub *Subscription) ReturnWaiting(ctx context.Context, release func()) {
 	for ctx.Err() == nil {
 		release()
 		sub.move(returns, Grace{Time: math.MaxInt64})
-		pause(ctx)
+		clock.Sleep(ctx, lookAgain)
 	}
 }
 
@@ -43,7 +44,7 @@ func (sub *Subscription) ReturnWaiting(ctx context.Context, release func()) {
 // step runs, or after [standby.KeepCallsFor], and false when ctx ends.
 func (sub *Subscription) AwaitCalls(ctx context.Context) bool {
 	for began := time.Now(); ctx.Err() == nil && sub.calls() && time.Since(began) < standby.KeepCallsFor; {
-		pause(ctx)
+		clock.Sleep(ctx, lookAgain)
 	}
 	return ctx.Err() == nil
 }
@@ -56,13 +57,8 @@ func (sub *Subscription) calls() (found bool) {
 // Sticky reports whether an event should return to the same process after an outage; see [subscribing.Options].
 func (sub *Subscription) Sticky() bool { return sub.options.Sticky }
 
-// pause waits until it is time to look at the messages in flight again.
-func pause(ctx context.Context) {
-	select {
-	case <-time.After(time.Second):
-	case <-ctx.Done():
-	}
-}
+// lookAgain is the time between two looks at the messages in flight.
+const lookAgain = time.Second
 
 // followStandby runs beside the workers, so a drain waits for its end.
 func (sub *Subscription) followStandby() {
