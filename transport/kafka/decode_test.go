@@ -28,12 +28,6 @@ func FuzzDecode(f *testing.F) {
 		if string(msg.Payload) != string(value) || (msg.Payload == nil) != (value == nil) {
 			t.Errorf("payload %q, want %q", msg.Payload, value)
 		}
-		if len(value) > 0 {
-			msg.Payload[0]++
-			if string(decode(rec).Payload) != string(value) {
-				t.Error("a handler's change reached the record")
-			}
-		}
 	})
 }
 

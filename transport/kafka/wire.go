@@ -62,15 +62,9 @@ func recordBytes(rec *kgo.Record) int {
 	return n
 }
 
-// decode returns a message for any record. It copies everything that a handler could change,
-// because rec may be delivered again.
+// decode returns a message for any record. It shares the payload.
 func decode(rec *kgo.Record) *message.Message {
-	var payload message.Payload
-	if rec.Value != nil {
-		payload = make(message.Payload, len(rec.Value))
-		copy(payload, rec.Value)
-	}
-	msg := message.NewMessage("", payload)
+	msg := message.NewMessage("", rec.Value)
 	values, ours := headerValues(rec), false
 	for _, h := range rec.Headers {
 		value := values[:len(h.Value)]

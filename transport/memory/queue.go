@@ -3,7 +3,6 @@ package memory
 import (
 	"context"
 	"errors"
-	"slices"
 	"time"
 
 	"github.com/ThreeDotsLabs/watermill/message"
@@ -128,7 +127,7 @@ func (c directClaim) Return(cause error) {
 // message returns a copy for a member, and sets the broker's data in the delivery.
 func (s *stored) message(d *transport.Delivery, deliveries int, partition int32) *message.Message {
 	d.Key, d.Deliveries, d.Partition, d.Published = s.key, deliveries, partition, time.Unix(s.second, 0)
-	msg := message.NewMessage(s.uuid, slices.Clone(s.payload))
+	msg := message.NewMessage(s.uuid, s.payload)
 	for _, h := range s.metadata {
 		msg.Metadata[h.name] = h.value
 	}

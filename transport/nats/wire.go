@@ -1,7 +1,6 @@
 package nats
 
 import (
-	"bytes"
 	"cmp"
 	"fmt"
 	"maps"
@@ -106,9 +105,9 @@ func withProperties(raw *jetstream.RawStreamMsg) natsgo.Header {
 	return header
 }
 
-// message copies everything that a handler could change, because r may be delivered again.
+// message returns a new message, because r may be delivered again.
 func (r *record) message() *message.Message {
-	msg := message.NewMessage(r.id, bytes.Clone(r.payload))
+	msg := message.NewMessage(r.id, r.payload)
 	msg.Metadata = make(message.Metadata, len(r.metadata))
 	for _, pair := range r.metadata {
 		msg.Metadata[pair[0]] = pair[1]

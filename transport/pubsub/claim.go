@@ -29,7 +29,7 @@ type claim struct {
 func (c claim) Message(d *transport.Delivery) *message.Message {
 	c.Item.deliveries++
 	d.Key, d.Partition, d.Deliveries = c.Key, -1, c.Item.deliveries
-	return clone(c.Item.msg)
+	return c.Item.msg.Copy()
 }
 
 // clone also copies the payload, unlike Copy.

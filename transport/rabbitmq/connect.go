@@ -10,6 +10,7 @@ import (
 	"io"
 	"net"
 	"os"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -92,7 +93,7 @@ func (s *Settings) dial(ctx context.Context, server, purpose string) (*connectio
 		socket, err = client, client.HandshakeContext(ctx)
 	}
 	if err == nil {
-		watched := &alertWatcher{Conn: socket}
+		watched := &alertWatcher{Conn: socket, reading: &c.reading}
 		c.Connection, err = amqp.Open(watched, s.clientConfig(purpose))
 		if alert := watched.alert.Load(); alert != nil {
 			err = alert
@@ -113,10 +114,13 @@ func (s *Settings) dial(ctx context.Context, server, purpose string) (*connectio
 // TLS 1.3, the refusal of a certificate arrives after the handshake.
 type alertWatcher struct {
 	net.Conn
-	alert atomic.Pointer[net.OpError]
+	alert   atomic.Pointer[net.OpError]
+	reading *sync.RWMutex
 }
 
 func (w *alertWatcher) Read(p []byte) (int, error) {
+	w.reading.RLock()
+	w.reading.RUnlock() //nolint:gocritic,staticcheck // it only waits; see connection.reading
 	n, err := w.Conn.Read(p)
 	if op, ok := errors.AsType[*net.OpError](err); ok && op.Op == tlsAlert {
 		w.alert.Store(op)
@@ -225,6 +229,8 @@ type connection struct {
 	*amqp.Connection
 	socket net.Conn
 	flow   atomic.Pointer[context.Context]
+	// reading is locked to pause the client, which would buffer any number of deliveries.
+	reading sync.RWMutex
 }
 
 // unblocked returns a context that ends when an alarm blocks the connection. Its cause names the alarm.

@@ -122,7 +122,7 @@ func decodeQueue(t *testing.T, ch *amqp.Channel, name string) <-chan *message.Me
 		for d := range deliveries {
 			msg := decode(&d).msg
 			select {
-			case messages <- clone(msg):
+			case messages <- msg.Copy():
 			case <-t.Context().Done():
 			}
 		}

@@ -4,8 +4,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"math/rand/v2"
 	"regexp"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -48,6 +50,11 @@ type source struct {
 	stop    context.CancelFunc
 	stopped chan struct{}
 	err     error // of the last session's close; set before stopped is closed
+
+	// loaded has a token for each payload that a worker has read from the file. It keeps workers
+	// that only wait for the database from filling the memory.
+	loaded      chan struct{}
+	warnOfSpill sync.Once
 }
 
 // session is one connection with its consumer. When it ends, the broker takes all its messages back.
@@ -57,6 +64,7 @@ type session struct {
 	deliveries <-chan amqp.Delivery
 	closes     chan *amqp.Error
 	lanes      *partition.Lanes[*item]
+	payloads   spill
 	// ended ends the leases of all messages in one step. If they ended one by one, a later message of
 	// a key could begin after an earlier one was dropped.
 	ended    atomic.Bool
@@ -75,6 +83,7 @@ type session struct {
 // item is a message in the lanes of a session.
 type item struct {
 	msg        *message.Message
+	spilled    spilled
 	tag        uint64
 	deliveries int
 	published  time.Time
@@ -84,6 +93,8 @@ type item struct {
 
 func (t *rabbitTransport) join(ctx context.Context, sub *delivery.Subscription) (delivery.Source, error) {
 	s := &source{t: t, sub: sub, queue: queue{name: t.settings.queue(sub.Topic, sub.Group), topic: sub.Topic}, stopped: make(chan struct{})}
+	_, handlers := sub.Share()
+	s.loaded = make(chan struct{}, handlers)
 	if _, err := t.ensureQueue(ctx, s.queue); err != nil {
 		return nil, err
 	}
@@ -131,9 +142,10 @@ func (s *source) run(ctx context.Context, n *session) {
 	defer close(s.stopped)
 	defer s.t.sources.Delete(s)
 	for {
-		lost := n.receive(ctx)
+		lost := s.receive(ctx, n)
 		n.ended.Store(true)
 		n.lanes.Close()
+		n.payloads.close()
 		if lost == nil {
 			s.err = n.leave(s.queue.name)
 			return
@@ -173,7 +185,7 @@ func (s *source) revoke(reason error) {
 }
 
 // receive returns why the consumer has ended, or nil when ctx ends.
-func (n *session) receive(ctx context.Context) error {
+func (s *source) receive(ctx context.Context, n *session) error {
 	for {
 		select {
 		case <-ctx.Done():
@@ -188,8 +200,22 @@ func (n *session) receive(ctx context.Context) error {
 			if it.randomID {
 				n.withoutID.Add(1)
 			}
+			s.keep(n, it)
 			_ = n.lanes.TryAdd(transport.Key(it.msg), it) // the lanes are open and have no limit
 		}
+	}
+}
+
+// keep stores the payload of a new message.
+func (s *source) keep(n *session, it *item) {
+	n.conn.reading.Lock()
+	defer n.conn.reading.Unlock()
+	share, _ := s.sub.Share()
+	if err := n.payloads.add(it, share/2); err != nil { // the other half is for payloads on their way to and from the file
+		s.warnOfSpill.Do(func() {
+			s.t.log.Warn("temporary file not writable, events exceed read_ahead", "topic", s.sub.Topic, "group", s.sub.Group,
+				"error", err, "remedy", "let TMPDIR name a writable directory with room for 1,000 events")
+		})
 	}
 }
 
@@ -254,7 +280,10 @@ func (s *source) Next(ctx context.Context) (delivery.Claim, error) {
 	for {
 		n := s.session.Load()
 		if taken, err := n.lanes.Take(ctx); err == nil {
-			return claim{taken, s, n}, nil
+			c := claim{taken, s, n, taken.Item.msg.Payload}
+			if c.load(ctx) {
+				return c, nil
+			}
 		}
 		select {
 		case <-n.replaced:
@@ -287,6 +316,36 @@ type claim struct {
 	*partition.Taken[*item]
 	source  *source
 	session *session
+	payload []byte
+}
+
+// load reads a payload that waits in the file. If it returns false, ctx has ended or the session ends.
+func (c *claim) load(ctx context.Context) bool {
+	if c.Item.spilled.bytes == 0 {
+		return true
+	}
+	select {
+	case c.source.loaded <- struct{}{}:
+	case <-ctx.Done():
+		return false
+	}
+	var err error
+	if c.payload, err = c.session.payloads.read(c.Item.spilled); err != nil {
+		<-c.source.loaded
+		if !c.session.ended.Load() {
+			c.source.t.log.Warn("temporary file not readable, events are delivered again", "topic", c.source.sub.Topic, "group", c.source.sub.Group, "error", err)
+			c.session.conn.cut()
+		}
+	}
+	return err == nil
+}
+
+// end follows each call of Begin.
+func (c claim) end() {
+	if c.Item.spilled.bytes > 0 {
+		<-c.source.loaded
+	}
+	c.session.handlers.Add(-1)
 }
 
 func (c claim) Message(d *transport.Delivery) *message.Message {
@@ -294,7 +353,9 @@ func (c claim) Message(d *transport.Delivery) *message.Message {
 	d.Key, d.Partition, d.Deliveries = c.Key, -1, c.Item.deliveries
 	d.RandomID, d.IDChanged, d.Published = c.Item.randomID, c.Item.idChanged, c.Item.published
 	d.Full = c.session.lanes.Len() >= prefetch
-	return clone(c.Item.msg)
+	msg := message.NewMessage(c.Item.msg.UUID, c.payload)
+	msg.Metadata = maps.Clone(c.Item.msg.Metadata)
+	return msg
 }
 
 // Begin leaves the message of a session that ends unsettled, so that its key stays blocked.
@@ -302,20 +363,21 @@ func (c claim) Begin() bool {
 	n := c.session
 	n.handlers.Add(1)
 	if n.leaving.Load() || n.ended.Load() || n.ch.IsClosed() {
-		n.handlers.Add(-1)
+		c.end()
 		return false
 	}
 	return true
 }
 
 func (c claim) Ack() {
-	defer c.session.handlers.Add(-1)
+	defer c.end()
 	if c.session.ended.Load() || c.session.ch.Ack(c.Item.tag, false) != nil {
 		return // the session is over, and the broker delivers the message again
 	}
 	if c.Item.randomID {
 		c.session.withoutID.Add(-1)
 	}
+	c.session.payloads.remove(c.Item)
 	c.Done()
 	if c.session.full.CompareAndSwap(true, false) {
 		c.report(nil)
@@ -325,7 +387,7 @@ func (c claim) Ack() {
 // Nack tries again in this process. It sends no nack, because some versions and delivery limits put a
 // nacked message at the end of the queue.
 func (c claim) Nack(delay time.Duration) {
-	defer c.session.handlers.Add(-1)
+	defer c.end()
 	if c.session.lanes.Len() >= prefetch {
 		c.session.full.Store(true)
 		c.report(errFull)
@@ -335,7 +397,7 @@ func (c claim) Nack(delay time.Duration) {
 
 func (c claim) Return(error) {
 	c.Retry(0)
-	c.session.handlers.Add(-1)
+	c.end()
 }
 
 func (c claim) report(err error) {

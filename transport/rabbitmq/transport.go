@@ -60,7 +60,7 @@
 //
 // # Limits
 //
-//   - The active process holds up to 1,000 unfinished events of each subscription in memory. You
+//   - The active process holds up to 1,000 unfinished events of each subscription. You
 //     cannot change this limit: if the processes of a group had different limits, RabbitMQ could
 //     reorder events when one process takes over from another. If all 1,000 events wait behind
 //     failing events, other keys wait too, and /readyz says so after 30 seconds. An inbox takes
@@ -83,6 +83,7 @@
 //	arguments.go   their arguments and types
 //	publisher.go   confirms, returns and alarms
 //	source.go      one member of a group
+//	spill.go       its payloads that exceed read_ahead
 //	wire.go        the format of messages
 //	management.go  the lag, from the management API
 //	examine.go     what `seambus check` finds

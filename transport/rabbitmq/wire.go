@@ -1,12 +1,10 @@
 package rabbitmq
 
 import (
-	"bytes"
 	"cmp"
 	"crypto/rand"
 	"encoding/json"
 	"fmt"
-	"maps"
 	"math"
 	"strconv"
 	"time"
@@ -152,11 +150,4 @@ func addProperties(metadata message.Metadata, d *amqp.Delivery, ours bool) {
 	if !d.Timestamp.IsZero() {
 		add("amqp_timestamp", d.Timestamp.UTC().Format(time.RFC3339))
 	}
-}
-
-// clone copies everything that a handler could change, because msg may be delivered again.
-func clone(msg *message.Message) *message.Message {
-	c := message.NewMessage(msg.UUID, bytes.Clone(msg.Payload))
-	c.Metadata = maps.Clone(msg.Metadata)
-	return c
 }

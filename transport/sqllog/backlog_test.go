@@ -16,6 +16,7 @@ import (
 	"github.com/seambus/seambus/bus"
 	"github.com/seambus/seambus/config"
 	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/inbox"
 	"github.com/seambus/seambus/internal/db/dialect"
 	"github.com/seambus/seambus/internal/flow/readahead"
 	"github.com/seambus/seambus/internal/flow/subscribing"
@@ -159,3 +160,58 @@ func TestLargeRowsBehindSmallOnesAreNotSentAgainAndAgain(t *testing.T) {
 		}
 	})
 }
+
+// SQLite lets one handler with a transaction run at a time. First steps need no connection.
+func TestWorkersThatWaitForAConnectionGetNoEventsBeyondTheBudget(t *testing.T) {
+	t.Parallel()
+	const partitions, concurrency, size = 4, 32, 5000
+	hang := func(ctx context.Context, _ document) error { <-ctx.Done(); return ctx.Err() }
+	first := func(ctx context.Context, e document) (bool, error) { return false, hang(ctx, e) }
+	for name, c := range map[string]struct {
+		handler     bus.SubscribeOption
+		least, most int64
+	}{
+		"Handle": {bus.On(hang), partitions, 2 * partitions},
+		"Call":   {bus.Call(first, func(context.Context, document, bool) error { return nil }), concurrency, 2 * concurrency},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				d, inboxDB := dialecttest.SQLite(t), dialecttest.SQLite(t).Open(t)
+				d.Migrated(t, dialect.SetLog)
+				var read atomic.Int64
+				db := d.Hooked(t, dialecttest.Hooks{Row: func(row []driver.Value) {
+					if slices.ContainsFunc(row, func(v driver.Value) bool { b, _ := v.([]byte); return len(b) > size }) {
+						read.Add(1)
+					}
+				}})
+				db.SetMaxOpenConns(1)
+				inboxDB.SetMaxOpenConns(1)
+				tr, err := sqllog.New(t.Context(), db, sqllog.WithPartitions(partitions))
+				check(t, err)
+				t.Cleanup(func() { check(t, tr.Close()) })
+				in, err := inbox.New(inboxDB, inbox.WithMigrate())
+				check(t, err)
+				b, err := bus.New(tr, bus.WithInbox(in), bus.WithReadAhead(1), bus.WithConcurrency(concurrency), bus.WithDrainTimeout(0))
+				check(t, err)
+				for i := range 4 * concurrency {
+					check(t, b.Publish(t.Context(), documents, document{fmt.Sprint(i), strings.Repeat("x", size)}))
+				}
+				bus.Subscribe(b, documents, "index", c.handler)
+				ended := make(chan error)
+				go func() { ended <- b.Run(t.Context()) }()
+				t.Cleanup(func() { <-ended }) // it has cancelled handlers
+				await.Virtual(time.Second)
+				if n := read.Load(); n < c.least || n > c.most {
+					t.Errorf("the process has read %d events, want %d to %d", n, c.least, c.most)
+				}
+			})
+		})
+	}
+}
+
+type document struct{ ID, Text string }
+
+func (document) EventType() string      { return "document.scanned" }
+func (e document) PartitionKey() string { return e.ID }
+
+var documents = event.NewTopic("documents", document{})

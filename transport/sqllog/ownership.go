@@ -167,8 +167,8 @@ func (c claim) Message(d *transport.Delivery) *message.Message {
 	e.deliveries++
 	d.Key, d.Partition, d.Deliveries = e.key, int32(e.of.part), e.deliveries
 	d.Published, d.Full = dialect.Time(e.published), e.of.full.Load()
-	msg := message.NewMessage(e.id, append([]byte{}, e.payload...)) // a handler may change it
-	msg.Metadata, _ = metadata.Decode(e.metadata)                   // was written by encode
+	msg := message.NewMessage(e.id, e.payload)
+	msg.Metadata, _ = metadata.Decode(e.metadata) // was written by encode
 	return msg
 }
 

@@ -13,6 +13,8 @@ import (
 	"github.com/ThreeDotsLabs/watermill/message"
 	awssqs "github.com/aws/aws-sdk-go-v2/service/sqs"
 
+	"github.com/seambus/seambus/internal/flow/readahead"
+	"github.com/seambus/seambus/internal/flow/subscribing"
 	"github.com/seambus/seambus/internal/testkit/await"
 	"github.com/seambus/seambus/internal/testkit/fakeaws"
 	"github.com/seambus/seambus/internal/testkit/testlevel"
@@ -150,6 +152,19 @@ func TestLargeMessagesDoNotFillTheLanes(t *testing.T) {
 		}
 		if running.Load() != concurrency || most.Load() > 2*concurrency+10 {
 			t.Errorf("%d of %d handlers run, and the member had %d MiB", running.Load(), concurrency, most.Load())
+		}
+	})
+}
+
+func TestWorkersThatWaitForAConnectionGetNoLargeMessages(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		const handlers = 16
+		b := &metered{Broker: backlog(t, 100, 1), body: new(strings.Repeat("x", 200_000))}
+		joinContext(subscribing.With(t.Context(), subscribing.Options{Budget: readahead.New(1), Handlers: handlers}), t, open(t, b), 64)
+		await.Virtual(time.Second)
+		if n := b.received.Load(); n < handlers || n > handlers+10 {
+			t.Errorf("the member has %d messages for %d handlers", n, handlers)
 		}
 	})
 }

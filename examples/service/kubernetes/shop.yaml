@@ -24,6 +24,8 @@ spec:
       volumes:
         - name: config
           configMap: {name: shop-config-1}
+        - name: tmp # on RabbitMQ, a backlog of large events waits here
+          emptyDir: {}
       containers:
         - name: shop
           image: shop:dev
@@ -46,6 +48,7 @@ spec:
                 secretKeyRef: {name: shop-database, key: url}
           volumeMounts:
             - {name: config, mountPath: /etc/seambus, readOnly: true}
+            - {name: tmp, mountPath: /tmp}
           resources:
             requests: {cpu: 100m, memory: 160Mi}
             limits: {memory: 256Mi}

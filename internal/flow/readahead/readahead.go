@@ -13,7 +13,8 @@
 //
 // No partition waits for another one, because it can always use its reserve. It may also always
 // hold two messages for each of its workers, whatever their size. So handlers stay busy, batches
-// fill, and a message that is larger than the budget is delivered.
+// fill, and a message that is larger than the budget is delivered. Workers that would only wait for
+// a connection of the inbox do not count.
 package readahead
 
 import (
@@ -117,7 +118,8 @@ func (a *Account) Close(workers int) {
 // BudgetBytes returns the size of the whole budget.
 func (a *Account) BudgetBytes() int { return a.budget.bytes }
 
-// Bytes returns the account's part of its group's share, for a broker without partitions.
+// Bytes returns the account's part of its group's share, for a broker without partitions. A quarter
+// of it is for the client.
 func (a *Account) Bytes() int {
 	a.budget.mu.Lock()
 	defer a.budget.mu.Unlock()

@@ -24,6 +24,10 @@ type Options struct {
 	Label string
 	// Budget limits the messages that are read ahead. If it is nil, the transport has a budget of its own.
 	Budget *readahead.Budget
+	// Handlers is how many messages can be handled at once, if that is less than the concurrency.
+	Handlers int
+	// ReadsOnly says that nothing changes a payload, so a delivery needs no copy of it.
+	ReadsOnly bool
 }
 
 type key struct{}

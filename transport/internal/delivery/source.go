@@ -38,7 +38,8 @@ type Source interface {
 // Claim is a message that a worker handles. The worker calls Message and then Begin. If Begin
 // returns true, the worker calls exactly one of Ack, Nack and Return.
 type Claim interface {
-	// Message returns a new message for each delivery. It sets Key, Partition and Deliveries of d.
+	// Message returns a new message for each delivery, which may share the payload of an earlier one.
+	// It sets Key, Partition and Deliveries of d.
 	Message(d *transport.Delivery) *message.Message
 	// Begin reports whether the message may still be handled. From this call on,
 	// [Subscription.Revoke] finds the claim. If Begin returns false, it must have returned or dropped the

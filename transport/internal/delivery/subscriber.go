@@ -125,7 +125,7 @@ func (s *Subscriber) subscribe(ctx context.Context, topic string) (*Subscription
 	sub := newSubscription(ctx, s, topic)
 	source, err := s.open(opening, sub)
 	if err != nil {
-		sub.account.Close(sub.Workers())
+		sub.account.Close(sub.Handlers())
 		if s.life.Err() != nil {
 			err = errors.Join(transport.ErrClosed, err)
 		}

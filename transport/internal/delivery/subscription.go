@@ -51,7 +51,7 @@ func newSubscription(ctx context.Context, s *Subscriber, topic string) *Subscrip
 		subscriber: s, topic: topic, out: make(chan *message.Message), hook: crash.Hook(ctx), options: subscribing.From(ctx), onStop: func() {},
 		values: context.WithoutCancel(ctx), workers: make([]worker, n), stopped: make(chan struct{}), ended: make(chan struct{}),
 	}
-	sub.account = cmp.Or(sub.options.Budget, s.among.budget).Open(topic, s.cfg.Group, n)
+	sub.account = cmp.Or(sub.options.Budget, s.among.budget).Open(topic, s.cfg.Group, sub.Handlers())
 	sub.taking, sub.stopTaking = context.WithCancelCause(sub.values)
 	return sub
 }
@@ -93,6 +93,9 @@ func (sub *Subscription) Account() *readahead.Account { return sub.account }
 
 // Workers returns the number of messages that may be in flight.
 func (sub *Subscription) Workers() int { return len(sub.workers) }
+
+// Handlers returns how many of these messages can be handled at once. The others wait for a connection.
+func (sub *Subscription) Handlers() int { return cmp.Or(sub.options.Handlers, sub.Workers()) }
 
 // Idle returns the number of workers that could take a message now.
 func (sub *Subscription) Idle() int {
@@ -204,7 +207,7 @@ func (sub *Subscription) end() {
 	sub.interrupt(transport.ErrShutdown)
 	<-sub.stopped
 	sub.leave()
-	sub.account.Close(sub.Workers())
+	sub.account.Close(sub.Handlers())
 	close(sub.out)
 	close(sub.ended)
 }
