@@ -10,6 +10,7 @@ import (
 
 	"github.com/seambus/seambus/bus"
 	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/internal/testkit/await"
 	"github.com/seambus/seambus/transport"
 	"github.com/seambus/seambus/transport/memory"
 )
@@ -60,7 +61,7 @@ type running struct {
 // start runs b and returns when it is ready, or fails the test.
 func start(t *testing.T, b *bus.Bus) *running {
 	t.Helper()
-	ctx, cancel := context.WithCancel(t.Context())
+	ctx, cancel := context.WithCancel(await.RarePolls(t.Context()))
 	r := &running{Bus: b, cancel: cancel, done: make(chan error, 1)}
 	go func() { r.done <- b.Run(ctx) }()
 	select {

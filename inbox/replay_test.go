@@ -2,6 +2,7 @@ package inbox_test
 
 import (
 	"context"
+	"database/sql/driver"
 	"errors"
 	"fmt"
 	"strings"
@@ -289,41 +290,39 @@ func (b *bundle) elsewhere(t *testing.T) *bundle {
 	return &bundle{db: b.db, in: in}
 }
 
-// An idle service notices the redrives of other processes at its next poll.
-func TestIdleReplayNoticesWhatAnotherProcessRedrives(t *testing.T) {
+func TestIdleReplaysBeginARedriveOfAnotherProcessWithinTwoSecondsAndStayCheap(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		b, calls := newBundle(t, 4), atomic.Int32{}
-		b.hold(t, keyed("e1", "k"))
-		replayOf(t, b, 1, func(*message.Message) { calls.Add(1) })
-		await.Virtual(24*time.Hour + time.Second)
-		b.elsewhere(t).redriveOne(t, "e1", false)
-		await.Virtual(b.in.ReplayPoll())
-		if n := calls.Load(); n != 1 {
-			t.Errorf("%d calls within %v, want 1", n, b.in.ReplayPoll())
+		var statements, calls atomic.Int32
+		d := dialecttest.SQLite(t)
+		other := &bundle{db: d.Migrated(t, dialect.SetInbox)}
+		other = other.elsewhere(t)
+		b := &bundle{db: d.Hooked(t, dialecttest.Hooks{Before: func(context.Context, string, []driver.NamedValue) error {
+			statements.Add(1)
+			return nil
+		}})}
+		b = b.elsewhere(t)
+		for range 5 {
+			replayOf(t, b, 1, func(*message.Message) { calls.Add(1) })
+			await.Virtual(170 * time.Millisecond) // the subscriptions of a service do not start at the same moment
 		}
-	})
-}
-
-// On a server this takes at most ten seconds, as documented.
-func TestReplayNoticesWhatAnotherProcessRedrivesOnAServer(t *testing.T) {
-	t.Parallel()
-	dialecttest.EachServer(t, func(t *testing.T, d dialecttest.Database) {
-		db := d.Migrated(t, dialect.SetInbox)
-		in, err := inbox.New(db)
-		if err != nil {
-			t.Fatal(err)
+		await.Virtual(5 * time.Minute)
+		statements.Store(0)
+		await.Virtual(time.Minute)
+		if n := statements.Load(); n > 60 {
+			t.Errorf("five idle replays sent %d statements in a minute, want at most 60", n)
 		}
-		if poll := in.ReplayPoll(); poll > 10*time.Second {
-			t.Errorf("it looks every %v", poll)
+		for _, id := range []string{"e1", "e2"} {
+			other.hold(t, keyed(id, id))
+			other.redriveOne(t, id, false)
+			before := calls.Load()
+			await.Virtual(2 * time.Second)
+			if calls.Load() == before {
+				t.Errorf("%s has not begun within two seconds", id)
+			}
+			mustExec(t, other.db, `DELETE FROM seambus_parked; DELETE FROM seambus_held`) // as the inbox's middleware does
+			await.Virtual(time.Minute)
 		}
-		b, calls := &bundle{db: db, in: in}, atomic.Int32{}
-		b.hold(t, keyed("e1", "k"))
-		replayOf(t, b, 1, func(*message.Message) { calls.Add(1) })
-		await.Work(1500 * time.Millisecond) // the first polls find nothing
-		b.elsewhere(t).redriveOne(t, "e1", false)
-		await.That(t, "the redriven event is handled", func() bool { return calls.Load() == 1 })
-		b.await(t, 0, `SELECT count(*) FROM seambus_held`)
 	})
 }
 

@@ -47,8 +47,8 @@
 // writes of the old relay are refused.
 //
 // [Outbox.InTx] and [Outbox.Committed] wake the relay of the same Outbox. On a database server a
-// relay polls for rows of other processes every 200 milliseconds. On SQLite set [WithPoll] if other
-// processes record events. On PostgreSQL InTx and Committed wake the relay that has the event's
+// relay polls for rows of other processes every 200 milliseconds, and on SQLite at least once a
+// second. On PostgreSQL InTx and Committed wake the relay that has the event's
 // key, also in another process; see [WithListener].
 //
 // # PostgreSQL, MySQL and MariaDB

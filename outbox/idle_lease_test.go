@@ -2,8 +2,13 @@ package outbox_test
 
 import (
 	"context"
+	"database/sql"
+	"database/sql/driver"
 	"fmt"
 	"math/rand/v2"
+	"slices"
+	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -11,6 +16,7 @@ import (
 	"github.com/ThreeDotsLabs/watermill/message"
 
 	"github.com/seambus/seambus/internal/testkit/await"
+	"github.com/seambus/seambus/internal/testkit/dialecttest"
 	"github.com/seambus/seambus/internal/testkit/testlevel"
 	"github.com/seambus/seambus/outbox"
 	"github.com/seambus/seambus/transport"
@@ -48,7 +54,7 @@ func TestRelaySleepsWhenItsLeaseExpires(t *testing.T) {
 	}
 }
 
-// A relay that is alone on SQLite polls only every few minutes. Commits of another process do not wake
+// A relay that is alone on SQLite polls rarely. Commits of another process do not wake
 // it, so it must poll often as soon as it knows of that process.
 func TestIdleRelayPollsOftenOnceItIsNotAlone(t *testing.T) {
 	t.Parallel()
@@ -85,6 +91,56 @@ func TestIdleRelayPollsOftenOnceItIsNotAlone(t *testing.T) {
 		await.Virtual(time.Second)
 		if n := len(f.ids()) - before; n != keys {
 			t.Errorf("%d events were sent within a second, want %d", n, keys)
+		}
+	})
+}
+
+func TestIdleRelayBeginsTheWorkOfAnotherProcessWithinTwoSecondsAndStaysCheap(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		var statements atomic.Int32
+		d, f := dialecttest.SQLite(t), newFake()
+		healed := refusing(f, "a-1", "b-1")
+		db := d.Open(t)
+		other, op := newBox(t, db, f), newOperator(t, db)
+		box := newBox(t, d.Hooked(t, dialecttest.Hooks{Before: func(_ context.Context, _ string, _ []driver.NamedValue) error {
+			statements.Add(1)
+			return nil
+		}}), f)
+		var running sync.WaitGroup
+		t.Cleanup(running.Wait)
+		running.Go(func() { _ = box.Run(t.Context()) }) // start would make its polls rare
+
+		idleAndThen := func(what string, want int, work func()) {
+			t.Helper()
+			await.Virtual(2 * time.Minute) // the leases expire
+			before := len(f.ids())
+			work()
+			await.Virtual(2 * time.Second)
+			if n := len(f.ids()) - before; n != want {
+				t.Errorf("%s: %d events were sent within two seconds, want %d", what, n, want)
+			}
+		}
+		idleAndThen("new rows", 1, func() { record(t, other, slices.Concat(keyed("a", 2), keyed("b", 2), keyed("c", 1))...) })
+		idleAndThen("a discard", 1, func() {
+			_, err := op.Discard(t.Context(), order(outbox.Filter{ID: "a-1"}))
+			check(t, err)
+		})
+		idleAndThen("a retry", 2, func() {
+			healed.Store(true)
+			_, err := op.Retry(t.Context(), order(outbox.Filter{ID: "b-1"}))
+			check(t, err)
+		})
+		idleAndThen("a scheduled event", 1, func() {
+			check(t, other.InTx(t.Context(), func(tx *sql.Tx) error {
+				return other.RecordAt(t.Context(), tx, notes, time.Now().Add(time.Second), note{Key: "d", ID: "d-1"})
+			}))
+		})
+		await.Virtual(2 * time.Minute)
+		statements.Store(0)
+		await.Virtual(time.Minute)
+		if n := statements.Load(); n > 180 {
+			t.Errorf("the idle relay sent %d statements in a minute, want at most 180", n)
 		}
 	})
 }

@@ -65,7 +65,7 @@ func newBox(tb testing.TB, db *sql.DB, t transport.Transport, opts ...outbox.Opt
 // start runs the relay. The returned function stops it and returns the result of Run.
 func start(tb testing.TB, ctx context.Context, box *outbox.Outbox) (stop func() error) {
 	tb.Helper()
-	ctx, cancel := context.WithCancel(ctx)
+	ctx, cancel := context.WithCancel(await.RarePolls(ctx))
 	done := make(chan error, 1)
 	go func() { done <- box.Run(ctx) }()
 	stop = sync.OnceValue(func() error {

@@ -47,7 +47,10 @@ type Set struct {
 
 // NewSet returns a set without replays.
 func NewSet(cfg Config) *Set {
-	return &Set{Lease: defaultLease, cfg: cfg, wakes: make(map[chan struct{}]struct{})}
+	return &Set{
+		Lease: defaultLease, cfg: cfg, wakes: make(map[chan struct{}]struct{}),
+		survey: survey{began: time.Now(), turn: make(chan struct{}, 1)},
+	}
 }
 
 // New returns the replay of a group. It starts when Subscribe is called. If versionOf is not nil, higher
@@ -85,14 +88,6 @@ func (s *Set) Check() error {
 		}
 	}
 	return nil
-}
-
-// LongestPoll returns the longest interval between two polls of an idle replay.
-func (s *Set) LongestPoll() time.Duration {
-	if s.cfg.Store.Shared() {
-		return maxPollServer
-	}
-	return maxPollSQLite
 }
 
 // Wake makes all replays look for due keys now. Replays of other processes find the keys at their

@@ -2,7 +2,6 @@ package replay
 
 import (
 	"context"
-	"sync"
 	"time"
 
 	"github.com/seambus/seambus/internal/store/inboxstore"
@@ -17,7 +16,10 @@ const (
 
 // survey is the latest answer to that query.
 type survey struct {
-	mu       sync.Mutex // held during the query, so that the other replays share its answer
+	began time.Time // see inStep
+	// turn is full during the query, so that the other replays share its answer. It is not a mutex,
+	// because a replay that stops must not wait for a query that waits for a connection.
+	turn     chan struct{}
 	asked    time.Time
 	found    map[inboxstore.Subscription]bool
 	complete bool
@@ -28,12 +30,16 @@ func (s *Set) mayHaveWork(ctx context.Context, sub inboxstore.Subscription, sinc
 	s.mu.Lock()
 	replays := len(s.wakes)
 	s.mu.Unlock()
-	if replays < surveyFrom || !s.cfg.Store.Shared() { // on SQLite polls are rare
+	if replays < surveyFrom {
 		return true
 	}
 	v := &s.survey
-	v.mu.Lock()
-	defer v.mu.Unlock()
+	select {
+	case v.turn <- struct{}{}:
+		defer func() { <-v.turn }()
+	case <-ctx.Done():
+		return true
+	}
 	if !v.asked.After(since) {
 		v.asked = time.Now()
 		v.found, v.complete, _ = s.cfg.Store.Lanes.Replaying(ctx, surveyLanes) // the replays' own queries report an error
@@ -42,6 +48,11 @@ func (s *Set) mayHaveWork(ctx context.Context, sub inboxstore.Subscription, sinc
 		}
 	}
 	return !v.complete || v.found[sub]
+}
+
+// inStep shortens the pause of an idle replay, so that all replays poll at the same moment.
+func (s *Set) inStep(pause time.Duration) time.Duration {
+	return pause - time.Since(s.survey.began)%minPoll
 }
 
 // wokenAt returns the time of the latest Wake.

@@ -25,8 +25,23 @@ type Hints interface {
 
 type hintsKey struct{}
 
-// With returns a context with hints.
-func With(ctx context.Context, h Hints) context.Context { return context.WithValue(ctx, hintsKey{}, h) }
+// With returns a context with hints, and with [RarePolls].
+func With(ctx context.Context, h Hints) context.Context {
+	return context.WithValue(RarePolls(ctx), hintsKey{}, h)
+}
+
+type rareKey struct{}
+
+// RarePolls returns a context for a process that need not expect work from other processes soon.
+func RarePolls(ctx context.Context) context.Context { return context.WithValue(ctx, rareKey{}, true) }
+
+// LongestPoll returns the longest time between two polls for the work of other processes.
+func LongestPoll(ctx context.Context) time.Duration {
+	if ctx.Value(rareKey{}) != nil {
+		return 5 * time.Minute
+	}
+	return time.Second
+}
 
 // Watch belongs to one loop that polls a database.
 type Watch struct {

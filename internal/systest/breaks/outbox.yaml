@@ -43,7 +43,7 @@
 - promise: An idle relay on SQLite polls often as soon as it knows of a second relay.
   file: outbox/internal/relay/poll.go
   old: p.at = earliest(p.at, now.Add(p.interval))
-  new: p.at = earliest(p.at, now.Add(longestIdlePoll))
+  new: p.at = earliest(p.at, now.Add(p.longestAlone))
   package: outbox
   test: TestIdleRelayPollsOftenOnceItIsNotAlone
 

@@ -90,7 +90,7 @@ type world struct {
 
 func newWorld(tb testing.TB, d dialecttest.Database, plan *Plan) *world {
 	tb.Helper()
-	w := &world{tb: tb, plan: plan, ctx: tb.Context(), virtual: d.Name == dialect.SQLite, topics: map[string]*event.Topic{}}
+	w := &world{tb: tb, plan: plan, ctx: await.RarePolls(tb.Context()), virtual: d.Name == dialect.SQLite, topics: map[string]*event.Topic{}}
 	w.dialect = d.Name
 	w.pauses = newPauses(plan.pauses)
 	w.desk, w.over = make(chan struct{}, 1), make(chan struct{})

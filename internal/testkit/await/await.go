@@ -3,9 +3,12 @@
 package await
 
 import (
+	"context"
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/seambus/seambus/internal/flow/quiet"
 )
 
 // patience limits how long to wait for a condition. It is long so that tests also pass on a busy
@@ -52,6 +55,15 @@ func Virtual(d time.Duration) {
 	synctest.Wait()
 	time.Sleep(d)
 	synctest.Wait()
+}
+
+// RarePolls returns ctx for a relay or a bus. In a synctest bubble they then poll rarely while they are
+// idle, as they do in the test kit. Otherwise each virtual second would cost statements.
+func RarePolls(ctx context.Context) context.Context {
+	if now := time.Now(); now == now.Round(0) { //nolint:staticcheck // only a bubble's clock has no monotonic reading
+		return quiet.RarePolls(ctx)
+	}
+	return ctx
 }
 
 // Work sleeps for d to simulate the work of a handler, a broker or a network, or the time between

@@ -15,7 +15,7 @@ func (r *runner) keepLeases(ctx context.Context, now time.Time, woken bool) (lea
 	l, renewed, ttl := r.leases, false, r.leases.length.nextTTL()
 	if !now.Before(l.renewAt()) {
 		if !woken && !r.needsLease(now) {
-			if found, err := r.reader.anyPending(ctx); err != nil || !found {
+			if found, err := r.findsWork(ctx); err != nil || !found {
 				return false, err
 			}
 			r.reader.unread = true
@@ -56,6 +56,14 @@ func (r *runner) keepLeases(ctx context.Context, now time.Time, woken bool) (lea
 		l.guard.renewed(term{l.until, ttl})
 	}
 	return true, l.release(ctx, r.inFlight.withoutRows(surplus))
+}
+
+// findsWork is the poll of a relay without leases. A discard makes no row pending, but it releases a key.
+func (r *runner) findsWork(ctx context.Context) (bool, error) {
+	if found, err := r.reader.anyPending(ctx); err != nil || found || len(r.inFlight.blocked.byKey) == 0 {
+		return found, err
+	}
+	return r.leases.operatorChanged(ctx)
 }
 
 // keepIdleLease is the number of lease times for which an idle relay keeps its leases, to notice new relays.

@@ -12,8 +12,6 @@ import (
 // An idle relay polls with an exponential backoff, from firstIdlePoll up to longestPoll.
 const (
 	firstIdlePoll = 200 * time.Millisecond
-	// longestIdlePoll is for a relay that is alone on SQLite.
-	longestIdlePoll = 5 * time.Minute
 	// listeningPoll is for a relay that gets notifications from a listener of the program. It is not the
 	// default, because rows of plain SQL, or of a commit without Committed, come without a notification.
 	// pgx pings a connection that was idle for a second, so a longer time saves nothing.
@@ -26,6 +24,8 @@ type poller struct {
 
 	interval time.Duration // between polls while nothing wakes the relay
 	at       time.Time     // of the next poll
+
+	longestAlone time.Duration // the longest interval of a relay that is alone on SQLite
 
 	expectUntil  time.Time   // see expectMore
 	hintsDelayed atomic.Bool // set by the listener
@@ -63,7 +63,7 @@ func (p *poller) longestPoll(alone bool) time.Duration {
 	case p.cfg.Listener.Requested() && p.cfg.Hints.Listening():
 		return listeningPoll
 	case !p.store.Shared() && alone:
-		return longestIdlePoll
+		return p.longestAlone
 	default: // other processes may record events
 		return firstIdlePoll
 	}
