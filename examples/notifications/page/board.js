@@ -56,7 +56,8 @@ function connect() {
     for (const name of statuses) counts[name] = s.counts[name] || 0;
     figures();
     Cards.replace(s.cards);
-    if (sheetOrder) load(sheetOrder).catch(() => {});
+    shown = { order: 0, seq: 0 }; // the snapshot may come from a new database, whose numbers begin again
+    if (sheetOrder) load(sheetOrder).then((found) => found || $("sheet").close(), () => {});
   });
   source.addEventListener("change", (e) => {
     note(e);

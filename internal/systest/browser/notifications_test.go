@@ -161,6 +161,26 @@ func TestBrowserResumesWhereItWas(t *testing.T) {
 	p.wantResumed(2)
 }
 
+func TestBrowserForgetsTheTimelineOfAnEarlierDatabase(t *testing.T) {
+	p := start(t)
+	b := openBoard(t, 1280, 800, false)
+	b.run(chromedp.Navigate(p.url))
+	o := p.place()
+	p.move(o.ID, contract.Ready)
+	b.in(o.ID, contract.Ready)
+	b.run(chromedp.SendKeys(`#number`, fmt.Sprint(o.ID, kb.Enter)))
+	b.is("the timeline opens", `document.getElementById("sheet").open && document.getElementById("sheet-sub").textContent.startsWith("Ready")`)
+
+	p.launch()
+	p.dropBrowser()
+	b.is("the timeline closes", `!document.getElementById("sheet").open`)
+	b.in(p.place().ID, contract.Preparing)
+	b.still()
+	b.run(chromedp.Click(`.card`))
+	b.is("the timeline is that of the new order", `document.getElementById("sheet").open && document.getElementById("sheet-sub").textContent.startsWith("Preparing")`)
+	b.shoot("new-database")
+}
+
 func TestBrowserByKeyboard(t *testing.T) {
 	p := start(t)
 	b := openBoard(t, 1280, 800, true)

@@ -45,7 +45,7 @@ var buildExample = sync.OnceValues(func() (string, error) {
 type program struct {
 	t       *testing.T
 	url     string // of the proxy
-	direct  *url.URL
+	direct  atomic.Pointer[url.URL]
 	client  *http.Client
 	proxy   *httptest.Server
 	offline atomic.Bool
@@ -59,6 +59,21 @@ var announced = regexp.MustCompile(`orders, live: (\S+)/\n`)
 func start(t *testing.T) *program {
 	t.Helper()
 	chromium.started(t) // skips the test before it builds anything
+	p := &program{t: t, client: &http.Client{Transport: &http.Transport{DisableKeepAlives: true}}}
+	p.launch()
+	p.proxy = httptest.NewServer(p)
+	p.url = p.proxy.URL + "/"
+	t.Cleanup(func() {
+		p.cut()
+		p.proxy.Close()
+	})
+	return p
+}
+
+// launch starts a process with new databases. The proxy sends later requests to it.
+func (p *program) launch() {
+	t := p.t
+	t.Helper()
 	path, err := buildExample()
 	must(t, err)
 	cmd, log := exec.Command(path, "--listen", "127.0.0.1:0", "--pace", "0"), new(await.Buffer)
@@ -71,16 +86,9 @@ func start(t *testing.T) *program {
 		}
 	})
 	await.That(t, "the program listens", func() bool { return announced.MatchString(log.String()) })
-	p := &program{t: t, client: &http.Client{Transport: &http.Transport{DisableKeepAlives: true}}}
-	p.direct, err = url.Parse(announced.FindStringSubmatch(log.String())[1])
+	direct, err := url.Parse(announced.FindStringSubmatch(log.String())[1])
 	must(t, err)
-	p.proxy = httptest.NewServer(p)
-	p.url = p.proxy.URL + "/"
-	t.Cleanup(func() {
-		p.cut()
-		p.proxy.Close()
-	})
-	return p
+	p.direct.Store(direct)
 }
 
 func (p *program) ServeHTTP(w http.ResponseWriter, r *http.Request) {
@@ -90,7 +98,7 @@ func (p *program) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	case r.URL.Path == "/events":
 		p.stream(w, r)
 	default:
-		proxy := httputil.NewSingleHostReverseProxy(p.direct)
+		proxy := httputil.NewSingleHostReverseProxy(p.direct.Load())
 		proxy.Transport = p.client.Transport
 		proxy.ServeHTTP(w, r)
 	}
@@ -107,7 +115,7 @@ func (p *program) stream(w http.ResponseWriter, r *http.Request) {
 	p.drop.Store(new(func() { cancel(errDropped); <-ended }))
 	forward := r.Clone(ctx)
 	forward.RequestURI = ""
-	forward.URL = p.direct.ResolveReference(r.URL)
+	forward.URL = p.direct.Load().ResolveReference(r.URL)
 	res, err := p.client.Do(forward)
 	if err != nil {
 		panic(http.ErrAbortHandler)
@@ -169,7 +177,7 @@ func (p *program) move(id int64, to string) {
 
 func (p *program) post(path, body string) (o order) {
 	p.t.Helper()
-	r, err := http.NewRequestWithContext(p.t.Context(), http.MethodPost, p.direct.String()+path, strings.NewReader(body))
+	r, err := http.NewRequestWithContext(p.t.Context(), http.MethodPost, p.direct.Load().String()+path, strings.NewReader(body))
 	must(p.t, err)
 	r.Header = http.Header{"Authorization": {"Bearer " + exampleToken}, "Idempotency-Key": {rand.Text()}, "Content-Type": {"application/json"}}
 	res, err := p.client.Do(r)
