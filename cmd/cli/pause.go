@@ -5,14 +5,14 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
-	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/seambus/seambus/inbox"
 	"github.com/seambus/seambus/internal/db/dialect"
+	"github.com/seambus/seambus/internal/ops/fleet"
+	"github.com/seambus/seambus/transport"
 )
 
 var errNoSubscription = errors.New("nothing was changed")
@@ -92,43 +92,26 @@ func (f *pauseFlags) run(c *cobra.Command, _ []string) (err error) {
 // topics returns the topics that the order is for. It refuses an unknown subscription, because an order
 // in another service's database would have no effect.
 func (f *pauseFlags) topics(c *cobra.Command, in *inbox.Inbox) ([]string, error) {
-	known, err := f.known(c, in)
-	switch {
-	case err != nil:
-		return nil, err
-	case f.force || slices.Contains(known, f.order.Topic):
+	if f.force {
 		return []string{f.order.Topic}, nil
-	case f.order.Topic == "" && len(known) > 0:
-		return known, nil
 	}
-	text := fmt.Sprintf("the inbox of %s knows no group %q: check the name, and use the configuration of the group's service",
-		cmp.Or(f.config, f.dsnEnv), f.order.Group)
-	if len(known) > 0 {
-		text = fmt.Sprintf("group %q has no topic %q, choose from: %s", f.order.Group, f.order.Topic, strings.Join(known, ", "))
+	var declared []transport.Subscription
+	if f.config != "" {
+		cfg, err := f.load(c)
+		if err != nil {
+			return nil, err
+		}
+		declared = subscriptionsIn(cfg)
 	}
-	if c.Flags().Lookup("force") != nil {
-		text += "; if the subscription has never run, add --force"
-	}
-	return nil, fmt.Errorf("%w: %s", errNoSubscription, text)
-}
-
-// known returns the group's topics in the inbox and in the configuration.
-func (f *pauseFlags) known(c *cobra.Command, in *inbox.Inbox) ([]string, error) {
-	topics, err := in.Topics(c.Context(), f.order.Group)
-	if err != nil || f.config == "" {
+	topics, err := fleet.TopicsOf(c.Context(), in, declared, f.order.Group, f.order.Topic)
+	if _, unknown := errors.AsType[fleet.UnknownError](err); !unknown {
 		return topics, err
 	}
-	cfg, err := f.load(c)
-	if err != nil {
-		return nil, err
+	err = fmt.Errorf("%w in %s: %w", errNoSubscription, cmp.Or(f.config, f.dsnEnv), err)
+	if c.Flags().Lookup("force") != nil {
+		err = fmt.Errorf("%w; if the subscription has never run, add --force", err)
 	}
-	for name := range cfg.Subscriptions {
-		if topic, found := strings.CutSuffix(name, "/"+f.order.Group); found {
-			topics = append(topics, topic)
-		}
-	}
-	slices.Sort(topics)
-	return slices.Compact(topics), nil
+	return nil, err
 }
 
 // pauseLine is the output of `inbox pauses --json`.
