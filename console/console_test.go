@@ -379,7 +379,7 @@ func TestEventPageHidesThePayloadUntilAskedFor(t *testing.T) {
 	s := newSite(t)
 	s.Die("a", "41", "no warehouse")
 	page := s.get(http.StatusOK, "event?id=a")
-	s.has(page, "given up after 3 attempts: permanent: no warehouse", "order.shipped", `<a href="event?id=a&amp;payload=1">`, "&lt;script&gt;alert(1)&lt;/script&gt;")
+	s.has(page, "given up after 3 attempts: permanent: no warehouse", "order.shipped", `<a href="event?id=a&amp;payload=1#payload-0">`, "&lt;script&gt;alert(1)&lt;/script&gt;")
 	if strings.Contains(page, "{&#34;order&#34;") || strings.Contains(page, "<script") {
 		t.Errorf("the page has the payload or a script:\n%s", page)
 	}
@@ -411,7 +411,7 @@ func TestSearchAndKey(t *testing.T) {
 	page := s.get(http.StatusOK, "key?key=41")
 	s.has(page, "shipping</a> has given up", "Redrive or discard it to release the key", "given up after 3 attempts")
 	s.has(s.order(page, url.Values{"action": {"discard"}}), "Done: 1 of 1")
-	s.has(s.get(http.StatusNotFound, "event?id=unknown"), "Nothing is known of event &#34;unknown&#34;", "for 28 days")
+	s.has(s.get(http.StatusNotFound, "event?id=unknown"), "Nothing is known of event &#34;unknown&#34;", "scheduled and then cancelled", "for 28 days")
 	s.has(s.get(http.StatusNotFound, "key?key=unknown"), "Nothing is known of key")
 	s.get(http.StatusBadRequest, "confirm?action=redrive")
 	s.get(http.StatusNotFound, "cause?id=unknown")

@@ -13,9 +13,9 @@
 //
 // The command `seambus console` serves the same pages by itself.
 //
-// The pages work without JavaScript, and load nothing from other hosts. Every change is a POST
-// request; the handler refuses it if it comes from another site. A payload is shown only to a user
-// who has the right, and asks for it.
+// The pages load nothing from other hosts. Without JavaScript they reload instead of updating in
+// place. Every change is a POST request; the handler refuses it if it comes from another site.
+// A payload is shown only to a user who has the right, and asks for it.
 //
 // The console shows at most 64 KiB of a payload. The indentation that it adds may take 256 KiB.
 //
@@ -27,6 +27,6 @@
 //   - A search for an error reads the latest 300 dead letters, the latest one of up to 100 causes,
 //     and the first 300 events that wait or were refused.
 //   - A search for a key or a type reads the latest rows, and offers to read all.
-//   - Above 3,000 events an hour, its rates are estimates, and the chart of the rate may begin at
-//     the console's start. The chart of the lag always begins there.
+//   - Above 3,000 events an hour, the overview counts a shorter time. The chart of the rate then has
+//     estimates, and may begin at the console's start. The chart of the lag always begins there.
 package console

@@ -93,7 +93,7 @@ func TestScheduledEventsAreListed(t *testing.T) {
 INSERT INTO seambus_outbox_scheduled (event_id, topic, type, due_at) SELECT '<b>' || i, 'orders', 'order.due', ? FROM s`, time.Now().Add(60*time.Hour).UnixMicro())
 	must(t, err)
 	pages := s.allPages("scheduled")
-	if s.has(pages, "&lt;b&gt;51"); strings.Count(pages, "in 2 days") != 51 {
+	if s.has(pages, "&lt;b&gt;51"); strings.Count(pages, "in 60 hours") != 51 {
 		t.Errorf("want 51 events:\n%s", pages)
 	}
 }

@@ -33,7 +33,7 @@ func parse(traces trail.TraceURL) map[string]*template.Template {
 }
 
 var functions = template.FuncMap{
-	"ago": ago, "due": due, "number": number, "bounded": bounded, "visible": visible, "span": span, "hourly": hourly, "tone": tone, "count": count,
+	"ago": ago, "due": due, "number": number, "bounded": bounded, "visible": visible, "span": span, "tone": tone, "count": count,
 	"groupAt": groupAt, "groupURL": groupURL, "pauseIn": pauseIn, "retention": retention,
 	"steps": shownSteps, "stateTone": stateTone, "causeTitle": inboxstore.CauseTitle,
 	"problem": label.Problem, "answer": label.Answer, "reason": label.Reason, "step": label.Step, "instance": label.Instance,
@@ -51,21 +51,25 @@ func ago(t time.Time) string {
 	return span(time.Since(t)) + " ago"
 }
 
-// due returns how long it is until t, for people.
+// due returns when t is, for people. It may be in the past.
 func due(t time.Time) string {
-	if d := time.Until(t); d >= time.Second {
+	switch d := time.Until(t); {
+	case d >= time.Second:
 		return "in " + span(d)
+	case d <= -time.Second:
+		return ago(t)
 	}
 	return "now"
 }
 
+// span rounds d to a unit. It takes a large unit only if d has several of it, or no remainder.
 func span(d time.Duration) string {
 	for _, unit := range []struct {
-		of   time.Duration
-		name string
-	}{{24 * time.Hour, "day"}, {time.Hour, "hour"}, {time.Minute, "minute"}} {
-		if n := int(d / unit.of); n >= 2 || n == 1 && unit.name != "minute" {
-			return plural(n, unit.name)
+		of, from time.Duration
+		name     string
+	}{{24 * time.Hour, 72 * time.Hour, "day"}, {time.Hour, 100 * time.Minute, "hour"}, {time.Minute, 2 * time.Minute, "minute"}} {
+		if d >= unit.from || d > 0 && d%unit.of == 0 {
+			return plural(int(d.Round(unit.of)/unit.of), unit.name)
 		}
 	}
 	return plural(max(int(d/time.Second), 0), "second")

@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/google/uuid"
+
 	"github.com/seambus/seambus/inbox"
 	"github.com/seambus/seambus/internal/db/dialect"
 	"github.com/seambus/seambus/internal/ops/fleet"
@@ -54,22 +56,34 @@ type hit struct {
 
 // Found reports whether the search has any result.
 func (p *searchPage) Found() bool {
-	return len(p.WithID)+len(p.OfKey)+len(p.Instances)+len(p.Groups)+len(p.Causes)+len(p.Events) > 0
+	return p.foundExactly() || len(p.Groups)+len(p.Causes)+len(p.Events) > 0
 }
+
+func (p *searchPage) foundExactly() bool { return len(p.WithID)+len(p.OfKey)+len(p.Instances) > 0 }
 
 // search looks for a text as an event's id, a key, a type, a part of an error, and a group's name.
 func (c *console) search(q *request) error {
 	p := &searchPage{Text: strings.TrimSpace(q.FormValue("q"))}
+	err := p.find(q)
+	// Ids and keys are exact, but some tools show a UUID in capitals.
+	if lower := strings.ToLower(p.Text); err == nil && lower != p.Text && !p.foundExactly() && uuid.Validate(lower) == nil {
+		p = &searchPage{Text: lower}
+		err = p.find(q)
+	}
+	if err != nil {
+		return err
+	}
+	return q.render(http.StatusOK, "search", "Search", p)
+}
+
+func (p *searchPage) find(q *request) error {
 	if p.Text == "" {
-		return q.render(http.StatusOK, "search", "Search", p)
+		return nil
 	}
 	// The search for a key takes most of the time. It runs beside the others, and sets other fields.
 	keyErr := make(chan error, 1)
 	go func() { keyErr <- p.findKey(q) }()
-	if err := errors.Join(p.findOthers(q), <-keyErr); err != nil {
-		return err
-	}
-	return q.render(http.StatusOK, "search", "Search", p)
+	return errors.Join(p.findOthers(q), <-keyErr)
 }
 
 func (p *searchPage) findKey(q *request) error {

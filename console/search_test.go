@@ -3,6 +3,7 @@ package console_test
 import (
 	"net/http"
 	"net/url"
+	"strings"
 	"testing"
 
 	"github.com/seambus/seambus/internal/testkit/consoletest"
@@ -35,5 +36,16 @@ func TestSearchSaysWhichRowsItHasNotRead(t *testing.T) { //nolint:paralleltest /
 		page := s.get(http.StatusOK, "search?all=1&q="+text)
 		s.has(page, `<a href="event?id=e1">`)
 		s.lacks(page, unread)
+	}
+}
+
+func TestSearchFindsAUUIDInCapitals(t *testing.T) {
+	t.Parallel()
+	const id, key, capitals = "0193f2a7-5c1e-7b42-9d3a-6f1e2b8c4d5a", "0193f2a7-5c1e-7b42-9d3a-6f1e2b8c4d5b", "0193F2A7-5C1E-7B42-9D3A-6F1E2B8C4D5C"
+	s := newSite(t)
+	s.Die(id, key, "no warehouse")
+	s.Die(capitals, "2", "no warehouse")
+	for text, want := range map[string]string{strings.ToUpper(id): id, strings.ToUpper(key): id, capitals: capitals} {
+		s.has(s.get(http.StatusOK, "search?q="+text), `<a href="event?id=`+want)
 	}
 }

@@ -4,12 +4,16 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/seambus/seambus/console"
 	"github.com/seambus/seambus/inbox"
 	"github.com/seambus/seambus/internal/testkit/consoletest"
+	"github.com/seambus/seambus/internal/testkit/dialecttest"
+	"github.com/seambus/seambus/transport"
 )
 
 func TestOverviewCountsTheLastHour(t *testing.T) {
@@ -28,7 +32,48 @@ func TestOverviewCountsTheLastHour(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	s.has(s.get(http.StatusOK, "./"), `"Handled per hour">5</td>`, `"Recorded per hour">2</td>`, "No problems.")
+	s.has(s.get(http.StatusOK, "./"), `"Handled lately">5 <small class="soft">in 1 hour<`, `"Recorded lately">2 <small class="soft">in 1 hour<`, "No problems.")
+
+	// The overview reads 3,000 events. It says how long these took, and projects nothing.
+	_, err := s.DB.Exec(`INSERT INTO seambus_inbox (grp, source, event_id, topic, partition_key, handled_at)
+SELECT 'shipping', 'shop', 'h' || n, 'orders', '', ? FROM `+dialecttest.Numbers(3000), time.Now().Add(-20*time.Minute).UnixMicro())
+	if err != nil {
+		t.Fatal(err)
+	}
+	if page := s.get(http.StatusOK, "./"); !regexp.MustCompile(`"Handled lately">3,000 <small class="soft">in 2\d minutes<`).MatchString(page) {
+		t.Errorf("the page lacks the count and its time:\n%s", page)
+	}
+}
+
+func TestOnlyASubscriptionOfTheServiceCanBePaused(t *testing.T) {
+	t.Parallel()
+	s := visit(t, consoletest.NewOn(t, consoletest.New(t).DB, console.Service{Subscriptions: []transport.Subscription{{Topic: "orders", Group: "billing"}}}))
+	s.Die("a", "1", "no warehouse")
+	order := func(action, group, topic string) url.Values {
+		return url.Values{"action": {action}, "group": {group}, "topic": {topic}, "why": {"test"}}
+	}
+	const nearest = "did you mean &#34;shipping&#34;?"
+	page := s.get(http.StatusOK, "subscription?group=shiping&topic=orders")
+	if s.has(page, nearest); strings.Contains(page, "<button>Pause") {
+		t.Error("the page offers to pause an unknown group")
+	}
+	s.has(s.do(http.StatusNotFound, http.MethodPost, "pause", order("pause", "shiping", "orders")), nearest, "--force")
+	s.has(s.do(http.StatusNotFound, http.MethodPost, "pause", order("pause", "shipping", "order")), "choose from: orders")
+	if p := s.Pause(); p != nil {
+		t.Fatalf("paused: %+v", p)
+	}
+
+	// One group has never run, and the other has only a dead letter.
+	for _, group := range []string{"billing", "shipping"} {
+		s.has(s.get(http.StatusOK, "subscription?topic=orders&group="+group), "<button>Pause")
+		s.has(s.do(http.StatusOK, http.MethodPost, "pause", order("pause", group, "orders")), "<button>Resume")
+	}
+	// The command has paused this one with --force.
+	if _, err := s.Inbox.Pause(t.Context(), inbox.Pause{Group: "new", Topic: "orders", By: "bob", Why: "not yet"}); err != nil {
+		t.Fatal(err)
+	}
+	s.has(s.get(http.StatusOK, "subscription?topic=orders&group=new"), "<button>Resume")
+	s.do(http.StatusOK, http.MethodPost, "pause", order("resume", "new", "orders"))
 }
 
 func TestUsersWithTheRightPauseAndResumeASubscription(t *testing.T) {

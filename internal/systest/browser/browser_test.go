@@ -14,7 +14,6 @@ import (
 	"github.com/chromedp/cdproto/cdp"
 	"github.com/chromedp/cdproto/emulation"
 	"github.com/chromedp/cdproto/log"
-	"github.com/chromedp/cdproto/page"
 	"github.com/chromedp/cdproto/runtime"
 	"github.com/chromedp/chromedp"
 	"go.uber.org/goleak"
@@ -106,14 +105,7 @@ func openPage(t *testing.T, width, height int64, scale float64) *browser {
 // openConsole opens a page for the console.
 func openConsole(t *testing.T, width int64) *browser {
 	t.Helper()
-	b := openPage(t, width, 800, 1)
-	// A click takes several commands, and fails if the page reloads between them. So a page's timer
-	// fires only in reloadsUntil.
-	_, err := chromedp.Call(b.ctx, page.AddScriptToEvaluateOnNewDocument, page.AddScriptToEvaluateOnNewDocumentParams{
-		Source: `window.setInterval = (fire, ms) => { if (ms > 0) window.fireTimer = fire }`,
-	})
-	must(t, err)
-	return b
+	return openPage(t, width, 800, 1)
 }
 
 // listen collects the errors and warnings of the page.
@@ -155,10 +147,17 @@ func (b *browser) is(what, expression string) {
 	}
 }
 
-// reloadsUntil fires the timer of each page once, until the expression is true on a page.
+// reloadsUntil waits until the page has updated itself.
 func (b *browser) reloadsUntil(what, expression string) {
 	b.t.Helper()
-	b.is(what, `!window.fired && (`+expression+` || (window.fired = true, fireTimer(), false))`)
+	b.is(what, expression)
+}
+
+// update lets the page update itself now, and waits until it has done so.
+func (b *browser) update() {
+	b.t.Helper()
+	evaluate[chromedp.Void](b, `{ window.updated = false; refresh().then(() => { window.updated = true; }); }`)
+	b.is("the page is updated", `window.updated`)
 }
 
 // quiet checks that the browser has logged no error.

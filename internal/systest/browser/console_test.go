@@ -29,20 +29,6 @@ func someScreens() map[string]int64 {
 	return map[string]int64{"phone": screens["phone"]}
 }
 
-// The overview is loaded again from time to time, but not while a user types a search or has clicked on
-// a link.
-func TestBrowserRefreshesOnlyIfThePageIsNotInUse(t *testing.T) {
-	b := openConsole(t, 1200)
-	b.run(chromedp.Navigate(consoletest.New(t).Serve().URL))
-	b.is("the first page is marked", `window.first = true`)
-	b.run(chromedp.Click(`#q`))
-	b.is("the page stays while the search field is in use", `refresh() === undefined && window.first`)
-	b.is("the page stays while another one loads", `document.activeElement.blur() === undefined && dispatchEvent(new Event("beforeunload")) && refresh() === undefined`)
-	b.is("the page is still there", `window.first && !(leaving = false)`)
-	b.is("the page is loaded again", `document.activeElement.blur() === undefined && refresh() === undefined && !window.first`)
-	b.quiet()
-}
-
 // An operator finds the cause of an incident, tries the fix on one event, and then redrives the
 // rest.
 func TestBrowserRepairsAnIncident(t *testing.T) {
@@ -166,7 +152,9 @@ func TestBrowserCopiesATest(t *testing.T) {
 	s.User = console.User{Reads: true, Payloads: true}
 	s.Die("41-2", "41", "no warehouse")
 	b := openConsole(t, 1200)
+	b.resize(1200, 300)
 	b.run(chromedp.Navigate(s.URL+"event?id=41-2"), chromedp.Click(`a[href*=payload]`))
+	b.is("the payload is on the screen", `scrollY > 0 && document.querySelector("pre").getBoundingClientRect().top < innerHeight`)
 	b.is("the page has a test", `document.querySelector(".test summary")`) // the stylesheet moves what is clicked next
 	b.run(chromedp.Click(`.test summary`), chromedp.Click(`.test pre`))
 	b.is("a click selects the whole test", `getSelection().toString().trim().startsWith("package events_test") && getSelection().toString().trim().endsWith("}")`)

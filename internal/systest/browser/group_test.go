@@ -95,7 +95,7 @@ func TestBrowserFitsWordsIntoTheirColumns(t *testing.T) {
 		b.screenshots(name)
 	}
 	for _, link := range []string{
-		"", "subscription?group=shipping&topic=orders", "dead", "cause?id=" + dead[0].Cause, "waiting", "scheduled", "stale", "sagas", "verify", "audit",
+		"", "subscription?group=shipping&topic=orders", "subscription?topic=orders&group=shiping", "dead", "cause?id=" + dead[0].Cause, "waiting", "scheduled", "stale", "sagas", "verify", "audit",
 		strings.Replace(consoletest.ScheduleLink, "s=&", "s=warehouse&", 1),
 		"event?id=dead-0", "key?key=order-1", "search?q=order-1", "search?q=currency", "confirm?action=discard&upto=99&cause=" + dead[0].Cause,
 	} {
@@ -108,21 +108,6 @@ func TestBrowserFitsWordsIntoTheirColumns(t *testing.T) {
 	b.run(chromedp.Navigate(s.URL))
 	check("overview-with-job")
 	b.quiet()
-}
-
-func TestBrowserKeepsAReasonThatIsNotSentYet(t *testing.T) {
-	b := openConsole(t, 1200)
-	b.run(chromedp.Navigate(consoletest.NewCalm(t).Serve().URL+"subscription?group=shipping&topic=orders"), chromedp.SendKeys(`#why`, "the depot moves"))
-	reloads, err := chromedp.Run(b.ctx, chromedp.Evaluate[bool](`{
-		let reloads = false;
-		navigation.addEventListener("navigate", () => { reloads = true; });
-		document.activeElement.blur();
-		refresh();
-		reloads;
-	}`))
-	if err != nil || reloads {
-		t.Errorf("the page is loaded again: %t, %v", reloads, err)
-	}
 }
 
 func (b *browser) resize(width, height int64) {
