@@ -36,34 +36,34 @@ func (q *runRequests) rest(now time.Time) time.Duration {
 
 // pollRequests records the events that operators have requested, if it is time to look. A failure does not
 // delay the regular times. The request stays, and the next poll tries again.
-func (o *Outbox) pollRequests(ctx context.Context, q *runRequests, all []*recurring) {
+func (s *scheduler) pollRequests(ctx context.Context, q *runRequests, all []*recurring) {
 	if time.Now().Before(q.wake) {
 		return
 	}
 	var err error
 	if !q.hints.SkipsPoll() || q.failing {
-		err = o.serveRequests(ctx, all)
+		err = s.serveRequests(ctx, all)
 	}
 	if err != nil && !q.failing && ctx.Err() == nil {
-		o.log.Get().WarnContext(ctx, "requests to run a schedule cannot be served, trying again", "outbox", o.Name(), "error", errtext.Clean(err))
+		s.log.Get().WarnContext(ctx, "requests to run a schedule cannot be served, trying again", "outbox", s.cfg.label(), "error", errtext.Clean(err))
 	}
 	now := time.Now()
 	q.failing, q.wake = err != nil, now.Add(q.rest(now))
 }
 
-func (o *Outbox) serveRequests(ctx context.Context, all []*recurring) error {
+func (s *scheduler) serveRequests(ctx context.Context, all []*recurring) error {
 	on := slices.DeleteFunc(slices.Clone(all), func(r *recurring) bool { return !r.started || r.plan.String() == ScheduleOff })
 	if len(on) == 0 { // the table may be missing
 		return nil
 	}
-	open, err := o.store.Runs.Open(ctx, o.cfg.source)
+	open, err := s.store.Runs.Open(ctx, s.cfg.source)
 	for i := range open {
 		run := &open[i]
 		at := slices.IndexFunc(on, func(r *recurring) bool { return r.name == run.Name })
 		if at < 0 || !run.Waits() {
 			continue
 		}
-		if failed := o.serveRequest(ctx, on[at], run); failed != nil {
+		if failed := s.serveRequest(ctx, on[at], run); failed != nil {
 			err = errors.Join(err, fmt.Errorf("schedule %q: %w", run.Name, failed))
 		}
 	}
@@ -72,18 +72,18 @@ func (o *Outbox) serveRequests(ctx context.Context, all []*recurring) error {
 
 // serveRequest records the event of a request, unless another process is first. The schedule's own row
 // stays as it is.
-func (o *Outbox) serveRequest(ctx context.Context, r *recurring, run *store.Run) error {
-	e, err := r.event(run.At.Truncate(time.Second).In(cmp.Or(o.cfg.timings[r.name].zone, r.zone)))
+func (s *scheduler) serveRequest(ctx context.Context, r *recurring, run *store.Run) error {
+	e, err := r.event(run.At.Truncate(time.Second).In(cmp.Or(s.cfg.timings[r.name].zone, r.zone)))
 	if err != nil {
 		return err
 	}
 	id := run.EventID()
-	won, err := o.store.Runs.Finish(ctx, run, func(ctx context.Context, tx dialect.Querier) error {
-		return o.recordTick(eventid.With(ctx, func([]byte) string { return id }), tx, r, e)
+	won, err := s.store.Runs.Finish(ctx, run, func(ctx context.Context, tx dialect.Querier) error {
+		return s.recordTick(eventid.With(ctx, func([]byte) string { return id }), tx, r, e)
 	})
 	if won {
-		o.Committed()
-		o.log.Get().InfoContext(ctx, "requested event of a schedule recorded", "outbox", o.Name(), "schedule", r.name, "event_id", id)
+		s.producer.Committed()
+		s.log.Get().InfoContext(ctx, "requested event of a schedule recorded", "outbox", s.cfg.label(), "schedule", r.name, "event_id", id)
 	}
 	return err
 }

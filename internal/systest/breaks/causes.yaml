@@ -67,7 +67,7 @@
 
 - promise: A schedule in the future is reported.
   file: outbox/recurring_run.go
-  old: 'o.checkClock(r, step.State, row.Now)'
+  old: 's.checkClock(r, step.State, row.Now)'
   new: 'nil'
   package: outbox
   test: TestScheduleInTheFutureIsFailingUntilItsRemedyIsApplied

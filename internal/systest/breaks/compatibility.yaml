@@ -1,7 +1,7 @@
 - promise: A run of a schedule that was due before an upgrade gets its event afterwards.
   file: outbox/recurring_run.go
-  old: o.store.Schedules.Find(ctx, o.cfg.source, r.name)
-  new: o.store.Schedules.Find(ctx, o.cfg.source, "new-"+r.name)
+  old: s.store.Schedules.Find(ctx, s.cfg.source, r.name)
+  new: s.store.Schedules.Find(ctx, s.cfg.source, "new-"+r.name)
   package: internal/systest/released
   test: TestReleasedSchedulesRecordEachRunOnce/v0.5.0/sqlite_in_2060
   level: all

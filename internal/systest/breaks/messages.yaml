@@ -35,7 +35,7 @@
 
 - promise: A schedule without its table is refused before the bus starts.
   file: outbox/recurring_run.go
-  old: 'return o.needsTable(all[on].name, err)'
+  old: 'return s.needsTable(all[on].name, err)'
   new: 'return nil'
   package: config
   test: TestAWrongScheduleIsRefusedBeforeTheBusStarts/postgres

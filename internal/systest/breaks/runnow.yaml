@@ -78,7 +78,7 @@
 
 - promise: In the simulation each order to run a schedule gets its event.
   file: outbox/recurring_run.go
-  old: 'o.pollRequests(ctx, requests, all)'
-  new: 'o.pollRequests(ctx, requests, nil)'
+  old: 's.pollRequests(ctx, requests, all)'
+  new: 's.pollRequests(ctx, requests, nil)'
   package: internal/systest/simulation
   test: TestScheduleThatIsRunNowKeepsThePromises
