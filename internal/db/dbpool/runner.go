@@ -126,6 +126,16 @@ func repeat(ctx context.Context, x dialect.Execer, run func() error) error {
 }
 
 func (r *Runner) exec(ctx context.Context, x dialect.Execer, text string, args []any) (int64, error) {
+	if db, alone := x.(*sql.DB); alone && !r.Shared() {
+		// RowsAffected locks the connection. Back in the pool, its next user may hold it while it waits for
+		// SQLite's lock. In virtual time that wait would never end.
+		c, err := db.Conn(ctx)
+		if err != nil {
+			return 0, err
+		}
+		defer func() { _ = c.Close() }() // fails only if c is closed already
+		x = c
+	}
 	if s := r.statement(text); s.stmt != nil {
 		switch x := x.(type) {
 		case *sql.DB:

@@ -45,11 +45,7 @@ func eachDatabase(t *testing.T, scene string, test func(*testing.T, *sql.DB)) {
 				d := dialecttest.SQLite(t)
 				synctest.Test(t, func(t *testing.T) {
 					await.Virtual(time.Until(time.Date(year, 2, 1, 0, 0, 0, 0, time.UTC)))
-					db := load(t, d, dir)
-					// With several connections one can wait for a lock in virtual time, while RowsAffected of its
-					// previous user waits for its mutex. Virtual time would then stand still.
-					db.SetMaxOpenConns(1)
-					test(t, db)
+					test(t, load(t, d, dir))
 				})
 			})
 		}
