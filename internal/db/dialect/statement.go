@@ -65,6 +65,27 @@ func (l List) Value() (driver.Value, error) {
 	return string(append(b, ']')), nil
 }
 
+// Array builds an array of PostgreSQL as text, which each driver takes. It needs at least one element.
+type Array []byte
+
+// Add appends an element.
+func (a *Array) Add(text string) {
+	b := append(*a, ',', '"')
+	for i := range len(text) {
+		if text[i] == '"' || text[i] == '\\' {
+			b = append(b, '\\')
+		}
+		b = append(b, text[i])
+	}
+	*a = append(b, '"')
+}
+
+// AddNull appends NULL.
+func (a *Array) AddNull() { *a = append(*a, ",NULL"...) }
+
+// String returns the text.
+func (a *Array) String() string { return "{" + string((*a)[1:]) + "}" }
+
 var (
 	word      = regexp.MustCompile(`\{(\w+)(?: ([^{}]+))?\}`)
 	parameter = regexp.MustCompile(`\$[0-9]+`)

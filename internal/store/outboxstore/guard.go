@@ -55,31 +55,39 @@ func neighbours(name string) (before, after string) {
 	return string(lower) + "\xff", name + "\x00"
 }
 
-// guarded runs a statement under a guard, and returns its result.
-func (s *Writer) guarded(ctx context.Context, x dialect.Execer, g guard, statement func() (int64, error)) (n int64, err error) {
-	if s.Name() != dialect.MySQL || s.denied.guards {
+// guarded runs a statement under the guards, and returns its result.
+func (s *Writer) guarded(ctx context.Context, x dialect.Execer, guards []guard, statement func() (int64, error)) (n int64, err error) {
+	if !s.needsGuards() || len(guards) == 0 {
 		return statement()
 	}
-	seq := negativeSeq(rand.Text())
-	args := []any{seq}
-	for _, v := range []string{g.before.id, g.before.topic, g.before.key, g.after.id, g.after.topic, g.after.key} {
-		args = append(args, hex.EncodeToString([]byte(v[:min(len(v), 255)]))) // as hex, because it is not valid text
+	var q dialect.Query
+	var seqs dialect.List
+	seq, before := negativeSeq(rand.Text()), insertOther
+	asHex := func(v string) string { return hex.EncodeToString([]byte(v[:min(len(v), 255)])) } // it is not valid text
+	for _, g := range guards {
+		for _, p := range []position{g.before, g.after} {
+			q.Add(before+`(?, UNHEX(?), UNHEX(?), UNHEX(?), `+otherValues+`)`, seq, asHex(p.id), asHex(p.topic), asHex(p.key))
+			seqs, seq, before = append(seqs, seq), seq-1, `, `
+		}
 	}
-	_, err = s.Exec(ctx, x, insertOther+`($1, UNHEX($2), UNHEX($3), UNHEX($4), `+otherValues+`),
-($1 - 1, UNHEX($5), UNHEX($6), UNHEX($7), `+otherValues+`)`, args...)
-	if err != nil {
+	if _, err = s.execFor(ctx, x, len(guards), 0, q.String(), q.Args...); err != nil {
 		return 0, err
 	}
 	n, err = statement()
 	// Also after an error, because the caller may still commit.
-	_, deleteErr := s.Exec(ctx, x, s.deleteText(`seambus_outbox_scheduled`, `$1`), dialect.List{seq, seq - 1})
+	_, deleteErr := s.Exec(ctx, x, s.deleteText(`seambus_outbox_scheduled`, `$1`), seqs)
 	return n, cmp.Or(err, deleteErr)
 }
 
-// enclosed runs a statement about the id of a row so that it locks no other ids.
-func (s *Writer) enclosed(ctx context.Context, x dialect.Execer, r *Row, statement func() (int64, error)) (int64, error) {
-	if r.Origin != Chosen {
-		return statement()
+func (s *Writer) needsGuards() bool { return s.Name() == dialect.MySQL && !s.denied.guards }
+
+// enclosed runs a statement about the ids of rows so that it locks no other ids.
+func (s *Writer) enclosed(ctx context.Context, x dialect.Execer, rows []Row, statement func() (int64, error)) (int64, error) {
+	var guards []guard
+	for i := range rows {
+		if rows[i].Origin == Chosen && s.needsGuards() {
+			guards = append(guards, aroundID(rows[i].Topic, rows[i].ID))
+		}
 	}
-	return s.guarded(ctx, x, aroundID(r.Topic, r.ID), statement)
+	return s.guarded(ctx, x, guards, statement)
 }

@@ -14,19 +14,10 @@ const now = `{sqlite $0}{postgres (SELECT CAST(extract(epoch FROM clock_timestam
 
 // Schedule writes rows to publish at a later time. It skips rows that are already scheduled, and
 // returns the number of new ones.
-func (s *Writer) Schedule(ctx context.Context, x dialect.Execer, at time.Time, rows []Row) (total int64, err error) {
-	for i := range rows {
-		n, err := s.enclosed(ctx, x, &rows[i], func() (int64, error) {
-			return s.Exec(ctx, x, `INSERT INTO seambus_outbox_scheduled (`+inserted+`, due_at{sqlite , created_at})
-VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12{sqlite , $0}) ON CONFLICT (event_id, topic) DO NOTHING`,
-				append(insertArgs(rows[i:i+1]), at.UnixMicro())...)
-		})
-		if err != nil {
-			return total, err
-		}
-		total += n
-	}
-	return total, nil
+func (s *Writer) Schedule(ctx context.Context, x dialect.Execer, at time.Time, rows []Row) (int64, error) {
+	return inParts(rows, func(part []Row, size int) (int64, error) {
+		return s.enclosed(ctx, x, part, func() (int64, error) { return s.insert(ctx, x, part, size, at.UnixMicro()) })
+	})
 }
 
 const (
@@ -34,27 +25,78 @@ const (
 	withKey = ` WHERE partition_key = $1 AND topic = $2`
 )
 
-// IsRecorded reports whether the caller's transaction sees a row with the id and topic of r, other
-// than a scheduled one. It locks nothing. It does not look for a [Derived] id: [DueEvents.Move] drops such
-// a copy.
-func (s *Writer) IsRecorded(ctx context.Context, x dialect.Execer, r *Row) (bool, error) {
-	if r.Origin != Chosen || s.denied.readOutbox {
-		return false, nil
+// Recorded returns the places of the rows for whose id the caller's transaction sees an event that is not
+// scheduled. The rows must have one topic. It locks nothing. It does not look for a [Derived] id:
+// [DueEvents.Move] drops such a copy.
+func (s *Writer) Recorded(ctx context.Context, x dialect.Execer, rows []Row) ([]int, error) {
+	if s.denied.readOutbox {
+		return nil, nil
 	}
-	n, err := s.Exec(ctx, x, s.findText(`seambus_outbox`)+withID, r.ID, r.Topic)
-	return n > 0, err
+	return findEach(rows, func(some []Row) (int64, error) { return s.findAny(ctx, x, `seambus_outbox`, some, ``) })
 }
 
-// IsScheduled reports whether an event with the id and topic of r is scheduled. On MySQL it locks the
-// event, because the snapshot may still show one that was cancelled.
-func (s *Writer) IsScheduled(ctx context.Context, x dialect.Execer, r *Row) (bool, error) {
-	if r.Origin != Chosen || s.denied.readScheduled {
-		return false, nil
+// Scheduled is like [Writer.Recorded] for scheduled events. On MySQL it locks them, because the snapshot
+// may still show one that was cancelled.
+func (s *Writer) Scheduled(ctx context.Context, x dialect.Execer, rows []Row) ([]int, error) {
+	if s.denied.readScheduled {
+		return nil, nil
 	}
-	n, err := s.enclosed(ctx, x, r, func() (int64, error) {
-		return s.Exec(ctx, x, s.findText(`seambus_outbox_scheduled`)+withID+` {mysql FOR UPDATE}`, r.ID, r.Topic)
+	return findEach(rows, func(some []Row) (int64, error) {
+		return s.enclosed(ctx, x, some, func() (int64, error) {
+			return s.findAny(ctx, x, `seambus_outbox_scheduled {mysql FORCE INDEX (seambus_outbox_scheduled_event)}`, some, ` {mysql FOR UPDATE}`)
+		})
 	})
-	return n > 0, err
+}
+
+// findMost is how many ids one statement looks for. MariaDB turns a list of 1,000 into a join.
+const findMost = 512
+
+// findEach returns the places of the rows with a [Chosen] id for which find does not return zero. Most ids
+// are new, so it asks for many at once. Only if one of them is found, it asks for each.
+func findEach(rows []Row, find func(some []Row) (int64, error)) (places []int, _ error) {
+	for from := 0; from < len(rows); from += findMost {
+		part := rows[from:min(from+findMost, len(rows))]
+		if some := chosen(part); len(some) > 1 {
+			if n, err := find(some); err != nil {
+				return nil, err
+			} else if n == 0 {
+				continue
+			}
+		}
+		for i := range part {
+			if part[i].Origin != Chosen {
+				continue
+			}
+			if n, err := find(part[i : i+1]); err != nil {
+				return nil, err
+			} else if n > 0 {
+				places = append(places, from+i)
+			}
+		}
+	}
+	return places, nil
+}
+
+func chosen(rows []Row) (some []Row) {
+	for i := range rows {
+		if rows[i].Origin == Chosen {
+			some = append(some, rows[i])
+		}
+	}
+	return some
+}
+
+// findAny returns zero if the table has none of the rows' ids on their topic.
+func (s *Writer) findAny(ctx context.Context, x dialect.Execer, table string, rows []Row, lock string) (int64, error) {
+	ids := make([]string, len(rows))
+	for i := range rows {
+		ids[i] = rows[i].ID
+	}
+	var q dialect.Query
+	// The expression keeps the planner from an index that begins with the topic, and so from all its rows.
+	q.Add(s.findText(table)+` WHERE {sqlite +}topic{postgres  || ''} = ? AND `, rows[0].Topic)
+	q.In(`event_id`, ids)
+	return s.Exec(ctx, x, q.String()+` {noscan length(event_id)} {mysql LIMIT 1}`+lock, q.Args...)
 }
 
 // findText begins a statement that reports a found row as affected, and changes nothing. The caller's
@@ -72,7 +114,7 @@ func (s *Writer) CancelID(ctx context.Context, x dialect.Execer, topic, id strin
 	if err := s.lock(ctx, x, "id", topic, id); err != nil {
 		return 0, err
 	}
-	return s.guarded(ctx, x, aroundID(topic, id), func() (int64, error) {
+	return s.guarded(ctx, x, []guard{aroundID(topic, id)}, func() (int64, error) {
 		return s.cancel(ctx, x, `seambus_outbox_scheduled_event`, withID, id, topic)
 	})
 }
@@ -83,7 +125,7 @@ func (s *Writer) CancelKey(ctx context.Context, x dialect.Execer, topic, key str
 	if err := s.lock(ctx, x, "key", topic, key); err != nil {
 		return 0, err
 	}
-	return s.guarded(ctx, x, aroundKey(topic, key), func() (int64, error) {
+	return s.guarded(ctx, x, []guard{aroundKey(topic, key)}, func() (int64, error) {
 		return s.cancel(ctx, x, `seambus_outbox_scheduled_key`, withKey, key, topic)
 	})
 }
