@@ -14,11 +14,12 @@ import (
 )
 
 // The queries also return the id of the message before the first new one. This must be the last
-// message that was read. Otherwise the database has lost messages.
+// message that was read. Otherwise the database has lost messages. SQLite would compile the query again
+// for each value of a plain LIMIT.
 const (
 	readMessages = `SELECT part, position, message_uuid, partition_key, metadata, payload, {micros published_at},
   (SELECT b.message_uuid FROM seambus_log b WHERE b.topic = $1 AND b.part = $2 AND b.position = $5)
-FROM seambus_log WHERE topic = $1 AND part = $2 AND position >= $3 ORDER BY position LIMIT $4`
+FROM seambus_log WHERE topic = $1 AND part = $2 AND position >= $3 ORDER BY position LIMIT $4{sqlite  + 0}`
 )
 
 // PostgreSQL leaves out the rows that a page would not keep, so that they are not sent twice. It
@@ -81,11 +82,20 @@ func (m *member) runQueries(ctx context.Context, queries [][]*ownership) (more b
 	until, late := time.Now().Add(m.transport.cfg.Lease/3), false
 	for chunk := range slices.Chunk(queries, each) {
 		err = m.log.conn(ctx, func(ctx context.Context, c *sql.Conn) error {
+			var q dialect.Querier = c
+			if !m.log.Shared() {
+				stmt, err := c.PrepareContext(ctx, m.log.Once(readMessages).Text)
+				if err != nil {
+					return err
+				}
+				defer func() { _ = stmt.Close() }() // the queries report what matters
+				q = oneQuery{c, stmt}
+			}
 			for _, parts := range chunk {
 				if late || m.stopping() {
 					break
 				}
-				again, err := m.readPartitions(ctx, c, parts)
+				again, err := m.readPartitions(ctx, q, parts)
 				if err != nil {
 					return err
 				}
@@ -99,6 +109,17 @@ func (m *member) runQueries(ctx context.Context, queries [][]*ownership) (more b
 		}
 	}
 	return more, err
+}
+
+// oneQuery runs stmt in place of each query. SQLite needs longer to compile a query than to read a few rows.
+type oneQuery struct {
+	*sql.Conn
+
+	stmt *sql.Stmt
+}
+
+func (q oneQuery) QueryContext(ctx context.Context, _ string, args ...any) (*sql.Rows, error) {
+	return q.stmt.QueryContext(ctx, args...)
 }
 
 // page is the part of a query for one partition.
@@ -143,7 +164,7 @@ func (p *page) add(e *entry, before sql.NullString) {
 }
 
 // readPartitions reads partitions with one query.
-func (m *member) readPartitions(ctx context.Context, c *sql.Conn, parts []*ownership) (more bool, err error) {
+func (m *member) readPartitions(ctx context.Context, c dialect.Querier, parts []*ownership) (more bool, err error) {
 	pages := newPages(parts, len(parts) > 1 || m.log.Shared() && !parts[0].backlog)
 	if m.log.Name() == dialect.Postgres && pages[0].limit <= severalRows {
 		err = m.log.readFor(ctx, c, &reader{topic: m.topic.name, pages: pages})

@@ -2,6 +2,8 @@ package sqllog_test
 
 import (
 	"context"
+	"database/sql"
+	"database/sql/driver"
 	"fmt"
 	"strconv"
 	"strings"
@@ -69,4 +71,55 @@ func TestPartitionsShareAQueryAndKeepTheirOrder(t *testing.T) {
 			t.Errorf("%d queries for %d partitions, want 3, or a few more after a notification", n, partitions)
 		}
 	})
+}
+
+// compiledReads is a connector for SQLite that counts how often the query for messages is compiled.
+type compiledReads struct {
+	driver.Connector
+
+	count atomic.Int64
+}
+
+func (c *compiledReads) Connect(ctx context.Context) (driver.Conn, error) {
+	conn, err := c.Connector.Connect(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return compilingConn{conn, &c.count}, nil
+}
+
+// compilingConn has no QueryContext, so database/sql prepares each query.
+type compilingConn struct {
+	driver.Conn
+
+	count *atomic.Int64
+}
+
+func (c compilingConn) Prepare(text string) (driver.Stmt, error) {
+	if strings.Contains(text, "b.message_uuid") {
+		c.count.Add(1)
+	}
+	return c.Conn.Prepare(text)
+}
+
+func TestOnSQLitePartitionsShareACompiledQuery(t *testing.T) {
+	t.Parallel()
+	const partitions, keys = 16, 100
+	d := dialecttest.SQLite(t)
+	reads := &compiledReads{Connector: dialecttest.Hooks{}.Connector(d.Migrated(t, dialect.SetLog).Driver(), d.DSN)}
+	db := sql.OpenDB(reads)
+	t.Cleanup(func() { check(t, db.Close()) })
+	tr := openQuiet(t, db, sqllog.WithPartitions(partitions))
+	var msgs []*message.Message
+	for k := range keys {
+		msgs = append(msgs, newMessage(fmt.Sprint("k", k), "0"))
+	}
+	check(t, tr.Publisher().Publish("orders", msgs...))
+	out := subscribe(t, tr, "orders", "billing")
+	for range msgs {
+		next(t, out).Ack()
+	}
+	if n := reads.count.Load(); n < 1 || n > partitions/4 {
+		t.Errorf("the query was compiled %d times for %d partitions, want once, or again after a poll", n, partitions)
+	}
 }

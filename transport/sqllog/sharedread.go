@@ -103,7 +103,7 @@ func (t *Transport) readForAll() {
 }
 
 // readFor fills the pages of the readers.
-func (s *store) readFor(ctx context.Context, c *sql.Conn, readers ...*reader) error {
+func (s *store) readFor(ctx context.Context, c dialect.Querier, readers ...*reader) error {
 	var topics []string
 	var numbers, limits []int32
 	var nexts, bytes []int64
