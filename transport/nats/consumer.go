@@ -37,6 +37,7 @@ type consumer struct {
 	api     jetstream.Consumer
 	inbox   *natsgo.Subscription
 	replies chan *natsgo.Msg
+	late    *time.Timer // of next
 
 	pulls    int    // number of the latest request
 	request  pull   // what is left of it; Batch is zero after its end
@@ -78,7 +79,7 @@ func (s *stream) consumer(ctx context.Context, config jetstream.ConsumerConfig) 
 	if config.HeadersOnly {
 		batch = countWindow
 	}
-	c := &consumer{stream: s, api: api, replies: make(chan *natsgo.Msg, batch+statuses)}
+	c := &consumer{stream: s, api: api, replies: make(chan *natsgo.Msg, batch+statuses), late: time.NewTimer(abandonedAfter)}
 	if c.inbox, err = s.conn.ChanSubscribe(s.conn.NewInbox()+".*", c.replies); err != nil {
 		s.discard(api.CachedInfo().Name)
 		return nil, err
@@ -129,8 +130,7 @@ func (c *consumer) next(ctx context.Context, batch int, idle, patience time.Dura
 			return nil, err
 		}
 	}
-	late := time.NewTimer(idle + patience)
-	defer late.Stop()
+	c.late.Reset(idle + patience)
 	for {
 		select {
 		case msg := <-c.replies:
@@ -140,7 +140,7 @@ func (c *consumer) next(ctx context.Context, batch int, idle, patience time.Dura
 			if msg.Subject == c.replyTo() {
 				return nil, c.end(ctx, msg.Header, idle)
 			}
-		case <-late.C:
+		case <-c.late.C:
 			return nil, errSilent
 		case <-ctx.Done():
 			return nil, ctx.Err()

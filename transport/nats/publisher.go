@@ -44,14 +44,12 @@ func (p *publisher) Publish(topic string, msgs ...*message.Message) error {
 	}
 	errs := make([]error, len(msgs))
 	var outage atomic.Pointer[error] // saves the remaining keys from waiting for their own timeouts
-	var sending sync.WaitGroup
-	slots := make(chan struct{}, maxSending)
-	for _, indexes := range byKey(msgs) {
-		slots <- struct{}{}
-		sending.Go(func() {
-			defer func() { <-slots }()
-			for n, i := range indexes {
-				if n > 0 && errs[indexes[n-1]] != nil {
+	var taken atomic.Int64
+	keys := byKey(msgs)
+	send := func() {
+		for k := taken.Add(1) - 1; k < int64(len(keys)); k = taken.Add(1) - 1 {
+			for n, i := range keys[k] {
+				if n > 0 && errs[keys[k][n-1]] != nil {
 					errs[i] = transport.ErrSkipped
 				} else if err := outage.Load(); err != nil {
 					errs[i] = *err
@@ -59,8 +57,13 @@ func (p *publisher) Publish(topic string, msgs ...*message.Message) error {
 					outage.Store(&errs[i])
 				}
 			}
-		})
+		}
 	}
+	var sending sync.WaitGroup
+	for range min(len(keys), maxSending) - 1 { // the caller sends too, because a new goroutine must first grow its stack
+		sending.Go(send)
+	}
+	send()
 	sending.Wait()
 	var failures []transport.Failure
 	for i, err := range errs {
@@ -94,16 +97,15 @@ func (t *natsTransport) publish(topic string, msg *message.Message) (err error) 
 	if _, taken := msg.Metadata[uuidHeader]; taken {
 		return fmt.Errorf("%w: metadata %q is reserved for the message's UUID", transport.ErrRefused, uuidHeader)
 	}
-	out := encode(msg)
-	if out.Size() > t.settings.MaxMessageBytes {
-		return t.Capabilities().Limits.Check(msg)
+	if err := t.Capabilities().Limits.Check(msg); err != nil {
+		return err
 	}
 	if err := msg.Context().Err(); err != nil {
 		return err
 	}
 	ctx, cancel := context.WithTimeout(msg.Context(), callTimeout)
 	defer cancel()
-	done := t.engine.Try(topic, "", "publish")
+	out, done := encode(msg), t.engine.Try(topic, "", "publish")
 	for {
 		err = t.send(ctx, topic, cmp.Or(transport.Key(msg), msg.UUID), out)
 		unsent := errors.Is(err, natsgo.ErrDisconnected) || errors.Is(err, jetstream.ErrNoStreamResponse)

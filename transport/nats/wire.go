@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"net/url"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -24,33 +25,48 @@ const (
 )
 
 func encode(msg *message.Message) *natsgo.Msg {
-	header, escaped := make(natsgo.Header, len(msg.Metadata)+1), url.Values{}
-	set := func(name, value string) {
-		if plainName(name) && !strings.ContainsAny(value, "\r\n") && strings.TrimSpace(value) == value {
-			header.Set(name, value)
+	header, values := make(natsgo.Header, len(msg.Metadata)+1), make([]string, 0, len(msg.Metadata)+1)
+	eachHeader(msg, func(name, value string) {
+		values = append(values, value)
+		header[name] = slices.Clip(values[len(values)-1:])
+	})
+	return &natsgo.Msg{Header: header, Data: msg.Payload}
+}
+
+// size returns the bytes that count against the server's max_payload.
+func size(msg *message.Message) int {
+	n := len("NATS/1.0\r\n\r\n") + len(msg.Payload)
+	eachHeader(msg, func(name, value string) { n += len(name) + len(": \r\n") + len(value) })
+	return n
+}
+
+// eachHeader calls set for the headers that carry the UUID and the metadata of msg.
+func eachHeader(msg *message.Message, set func(name, value string)) {
+	escaped := url.Values{}
+	add := func(name, value string) {
+		if plainName(name) && !strings.Contains(value, "\r") && !strings.Contains(value, "\n") && strings.TrimSpace(value) == value {
+			set(name, value)
 		} else {
 			escaped.Set(name, value)
 		}
 	}
 	for name, value := range msg.Metadata {
-		set(name, value)
+		add(name, value)
 	}
-	set(uuidHeader, msg.UUID)
+	add(uuidHeader, msg.UUID)
 	if len(escaped) > 0 {
-		header.Set(escapedHeader, escaped.Encode())
+		set(escapedHeader, escaped.Encode())
 	}
-	return &natsgo.Msg{Header: header, Data: msg.Payload}
 }
 
 // plainName reports whether name is a valid header without a meaning for server or client.
 // Nats-Rollup, for example, would delete messages.
 func plainName(name string) bool {
-	odd := func(r rune) bool { return r <= ' ' || r > '~' || strings.ContainsRune(`"(),/:;<=>?@[\]{}`, r) }
+	odd := func(r rune) bool {
+		return (r < '^' || r > 'z') && (r <= ' ' || r > '~' || strings.ContainsRune(`"(),/:;<=>?@[\]{}`, r)) // most are lower case
+	}
 	return name != "" && name != "Status" && name != escapedHeader && !strings.HasPrefix(name, "Nats-") && !strings.ContainsFunc(name, odd)
 }
-
-// size returns the bytes that count against the server's max_payload.
-func size(msg *message.Message) int { return encode(msg).Size() }
 
 // record is a message of a stream. Thousands wait in memory, so it has no map.
 type record struct {

@@ -8,6 +8,8 @@ import (
 	"github.com/ThreeDotsLabs/watermill/message"
 	natsgo "github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
+
+	"github.com/seambus/seambus/event"
 )
 
 func TestOnlyMessagesOfOtherProducersGetPropertiesAsMetadata(t *testing.T) {
@@ -38,5 +40,20 @@ func TestRepeatedMessageIDIsANewEvent(t *testing.T) {
 	}
 	if first, second := idAt(1), idAt(2); first == second || first != idAt(1) {
 		t.Errorf("two messages have the ids %s and %s", first, second)
+	}
+}
+
+// Bus, outbox and publisher each check the size of a message.
+func TestSizeIsExactAndAllocatesNothingForPlainHeaders(t *testing.T) {
+	plain := (&event.Envelope{ID: "e1", Source: "shop", Type: "order.placed", PartitionKey: "7", Data: []byte("{}")}).Message()
+	odd := plain.Copy()
+	odd.Metadata["Nats-Rollup"], odd.Metadata["a{b"], odd.Metadata["note"], odd.Metadata["empty"] = "all", "c", " two\nlines", ""
+	for _, msg := range []*message.Message{plain, odd} {
+		if got, want := size(msg), encode(msg).Size(); got != want {
+			t.Errorf("metadata %v: got %d bytes, the client counts %d", msg.Metadata, got, want)
+		}
+	}
+	if n := testing.AllocsPerRun(100, func() { size(plain) }); n > 0 {
+		t.Errorf("%v allocations, want none", n)
 	}
 }
