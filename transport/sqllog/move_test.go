@@ -14,7 +14,6 @@ import (
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/inbox"
 	"github.com/seambus/seambus/internal/db/dialect"
-	"github.com/seambus/seambus/internal/flow/clock"
 	"github.com/seambus/seambus/internal/testkit/await"
 	"github.com/seambus/seambus/internal/testkit/dialecttest"
 	"github.com/seambus/seambus/internal/testkit/movetest"
@@ -72,7 +71,7 @@ func TestMoveCancelsAHandlerAfterItsGrace(t *testing.T) {
 					}
 					return ctx.Err()
 				}
-				handler := bus.Call(func(ctx context.Context, e placed) (struct{}, error) { return struct{}{}, clock.Sleep(ctx, e) }, nil)
+				handler := bus.Call(func(ctx context.Context, e placed) (struct{}, error) { return struct{}{}, wait(ctx, e) }, nil)
 				if c.plain {
 					handler = bus.On(wait)
 				}
