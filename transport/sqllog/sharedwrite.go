@@ -125,7 +125,7 @@ func (s *store) appendShared(ctx context.Context, tx dialect.Querier, shared []*
 	if err != nil {
 		return nil, err
 	}
-	insert, written := insertLocked(free...)
+	insert, written := insertLocked(shared[0].buffer, free...)
 	if err := s.Steps(ctx, tx, insert); err != nil {
 		return nil, err
 	}
