@@ -67,8 +67,8 @@ func TestCharactersThatReorderTextAreEscapedInTitlesAndCSV(t *testing.T) {
 	const text = "a\u202eb\u2066c\u200b"
 	s := newSite(t)
 	s.Die(text, text, text)
-	export := regexp.MustCompile(`href="(dead\.csv[^"]+)"`).FindStringSubmatch(s.firstCause())[1]
-	for _, link := range []string{"event?id=" + url.QueryEscape(text), "key?key=" + url.QueryEscape(text), "dead", html.UnescapeString(export)} {
+	export := "dead.csv?" + form(s.firstCause()).Encode()
+	for _, link := range []string{"event?id=" + url.QueryEscape(text), "key?key=" + url.QueryEscape(text), "dead", export} {
 		page := regexp.MustCompile(`<input type="hidden"[^>]*>`).ReplaceAllString(s.get(http.StatusOK, link), "")
 		if strings.ContainsAny(page, "\u202e\u2066\u200b") || !strings.Contains(page, `a\u202eb\u2066c\u200b`) {
 			t.Errorf("%s:\n%s", link, page)

@@ -3,6 +3,7 @@ package console_test
 import (
 	"database/sql"
 	"fmt"
+	"html"
 	"io"
 	"net/http"
 	"net/url"
@@ -91,11 +92,12 @@ var (
 	links  = regexp.MustCompile(`href="(cause[^"]+)"`)
 )
 
-// form returns the hidden fields of a page's forms.
+// form returns the hidden fields of a page's last form.
 func form(page string) url.Values {
 	v := url.Values{}
+	page = page[strings.LastIndex(page, "<form "):]
 	for _, m := range inputs.FindAllStringSubmatch(page, -1) {
-		v.Add(m[1], m[2])
+		v.Add(m[1], html.UnescapeString(m[2]))
 	}
 	return v
 }
@@ -117,11 +119,12 @@ func (s *site) order(page string, fields url.Values) string {
 	for name, values := range fields {
 		choice[name] = values
 	}
-	page = s.get(http.StatusOK, "confirm?"+choice.Encode())
-	confirmed := form(page)
-	confirmed.Set("why", "warehouse is back")
-	confirmed.Set("rate", "10000")
-	var end string
+	return s.finish(withReason(s.get(http.StatusOK, "confirm?"+choice.Encode())))
+}
+
+// finish sends an order, and returns its page when it is carried out.
+func (s *site) finish(confirmed url.Values) (end string) {
+	s.t.Helper()
 	link := s.follow(confirmed)
 	await.That(s.t, "the order is carried out", func() bool {
 		end = s.get(http.StatusOK, link)
@@ -157,7 +160,7 @@ func TestRedriveTakesExactlyWhatThePageShowed(t *testing.T) {
 	s.has(s.get(http.StatusOK, "dead"), `<span class="count">3</span>`, "no warehouse for order …", "no such customer")
 	page := s.get(http.StatusOK, "cause?id="+s.causeOf("a0"))
 	s.Die("late", "7", "no warehouse for order 7")
-	end := s.order(page, url.Values{"scope": {"all"}, "action": {"redrive"}})
+	end := s.order(page, url.Values{"action": {"redrive"}})
 	s.has(end, "Done: 3 of 3 dead letters ", "By ada: warehouse is back")
 	if n := s.Dead(); n != 2 {
 		t.Errorf("%d dead letters are left, want the late one and that of another cause", n)
@@ -200,20 +203,19 @@ func TestFirstAndSelectedLettersOnly(t *testing.T) {
 	for n := range 6 {
 		s.Die(fmt.Sprint("a", n), fmt.Sprint(n), fmt.Sprintf("no warehouse for order %d", n))
 	}
-	s.has(s.order(s.firstCause(), url.Values{"scope": {"first"}, "first": {"2"}, "action": {"redrive"}}), "Done: 2 of 2 dead letters ")
+	s.has(s.order(s.firstCause(), url.Values{"first": {"2"}, "action": {"redrive"}}), "Done: 2 of 2 dead letters ")
 	page := s.firstCause()
 	ticks := regexp.MustCompile(`name="n" value="(\d+)"`).FindAllStringSubmatch(page, -1)
 	if len(ticks) != 4 {
 		t.Fatalf("%d letters on the page, want 4", len(ticks))
 	}
-	s.has(s.order(page, url.Values{"scope": {"selected"}, "n": {ticks[1][1], ticks[3][1]}, "action": {"discard"}}), "Done: 2 of 2 dead letters ")
+	s.has(s.order(page, url.Values{"n": {ticks[1][1], ticks[3][1]}, "action": {"discard"}}), "Done: 2 of 2 dead letters ")
 	left, err := s.Inbox.Parked(t.Context(), inbox.Filter{State: inbox.StateDead})
 	if err != nil || len(left) != 2 || left[0].ID != "a2" || left[1].ID != "a4" {
 		t.Errorf("left: %+v, %v, want a2 and a4", left, err)
 	}
 }
 
-// Letters that a user has ticked are chosen even if the choice "all" is still there.
 func TestTickedLettersAreChosen(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
@@ -226,11 +228,11 @@ func TestTickedLettersAreChosen(t *testing.T) {
 	}
 	tick := regexp.MustCompile(`name="n" value="(\d+)"`).FindStringSubmatch(page)[1]
 	choice := form(page)
-	for name, value := range map[string]string{"scope": "first", "first": "2", "n": tick, "action": "discard"} {
+	for name, value := range map[string]string{"first": "2", "n": tick, "action": "discard"} {
 		choice.Set(name, value)
 	}
 	s.has(s.get(http.StatusBadRequest, "confirm?"+choice.Encode()), "Choose one of the two")
-	s.has(s.order(page, url.Values{"scope": {"all"}, "n": {tick}, "action": {"discard"}}), "Done: 1 of 1 dead letter discarded")
+	s.has(s.order(page, url.Values{"n": {tick}, "action": {"discard"}}), "Done: 1 of 1 dead letter discarded")
 	if n := s.Dead(); n != 2 {
 		t.Errorf("%d dead letters are left, want 2", n)
 	}
@@ -409,11 +411,11 @@ func TestSearchAndKey(t *testing.T) {
 	}
 	s.has(s.get(http.StatusOK, "search?q=%3Ci%3E%22"), "Nothing was found for &lt;i&gt;&#34;")
 	page := s.get(http.StatusOK, "key?key=41")
-	s.has(page, "shipping</a> has given up", "Redrive or discard it to release the key", "given up after 3 attempts")
+	s.has(page, "shipping</a> has given up", "No event waits behind it yet. Redrive or discard it to release the key", "given up after 3 attempts")
 	s.has(s.order(page, url.Values{"action": {"discard"}}), "Done: 1 of 1")
 	s.has(s.get(http.StatusNotFound, "event?id=unknown"), "Nothing is known of event &#34;unknown&#34;", "scheduled and then cancelled", "for 28 days")
 	s.has(s.get(http.StatusNotFound, "key?key=unknown"), "Nothing is known of key")
-	s.get(http.StatusBadRequest, "confirm?action=redrive")
+	s.get(http.StatusBadRequest, "confirm?action=erase")
 	s.get(http.StatusNotFound, "cause?id=unknown")
 	s.get(http.StatusNotFound, "dead.csv?id=x&s=unknown")
 }

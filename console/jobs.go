@@ -27,6 +27,8 @@ func newJobs(ctx context.Context) *jobs { return &jobs{ctx: ctx} }
 
 // job is one redrive or discard of dead letters.
 type job struct {
+	eventKind
+
 	ID      string
 	Service string
 	Action  string
@@ -85,31 +87,39 @@ func (js *jobs) start(j *job, ch *choice, rate int64) {
 	go func() {
 		defer close(j.ended)
 		defer cancel()
-		turn := time.NewTicker(time.Second / time.Duration(rate))
-		defer turn.Stop()
-		err := ch.each(ctx, func(f inbox.Filter) error {
-			out, err := ch.order(ctx, inbox.Order{Filter: f, By: j.By, Why: j.Why, OutOfOrder: ch.Late})
-			if err := j.count(out, err); err != nil || out.Done == 0 {
-				return err
-			}
-			j.change(func(p *progress) {
-				if len(p.Letters) < maxTrial {
-					p.Letters = append(p.Letters, f.UpTo)
-				}
-			})
-			select {
-			case <-turn.C:
-				return nil
-			case <-ctx.Done():
-				return ctx.Err()
-			}
-		})
+		err := j.run(ctx, ch, rate)
 		j.change(func(p *progress) {
 			if p.Running, p.Ended = false, time.Now(); !p.Stopped {
 				p.Err = err
 			}
 		})
 	}()
+}
+
+// run gives one order for each letter, so that the progress is known and a user can stop it.
+func (j *job) run(ctx context.Context, ch *choice, rate int64) error {
+	turn := time.NewTicker(time.Second / time.Duration(rate))
+	defer turn.Stop()
+	for _, n := range ch.Found.Sequences {
+		out, err := ch.order(ctx, inbox.Order{By: j.By, Why: j.Why}, n)
+		if err := j.count(out, err); err != nil {
+			return err
+		}
+		if out.Done == 0 {
+			continue
+		}
+		j.change(func(p *progress) {
+			if len(p.Letters) < maxTrial && ch.Filter.State == inbox.StateDead { // a stale event gets a new number
+				p.Letters = append(p.Letters, n)
+			}
+		})
+		select {
+		case <-turn.C:
+		case <-ctx.Done():
+			return ctx.Err()
+		}
+	}
+	return nil
 }
 
 // count adds the outcome of one letter. If another operator has redriven or discarded the letter

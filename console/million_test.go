@@ -125,7 +125,8 @@ func (f *filled) readPage(tb testing.TB, link string) {
 func filledPages(rows int) []string {
 	return []string{
 		"./", "dead", "cause?id=7", fmt.Sprintf("event?id=%d", rows/2), "key?key=7", "key?key=7&topic=orders", "search?q=7", "search?q=nothing",
-		"search?q=order.placed", "subscription?group=billing&topic=orders", "subscription?group=shipping&topic=orders", "audit", "scheduled", "stale", "waiting",
+		"search?q=order.placed", "subscription?group=billing&topic=orders", "subscription?group=shipping&topic=orders", "audit", "scheduled", "stale", "waiting", "letters",
+		"letters?state=discarded",
 	}
 }
 

@@ -69,8 +69,8 @@ func (s *site) allPages(link string) string {
 func TestLargestCauseComesFirstAndEachOnce(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
-	for _, name := range []string{"ann", "bob", "eve"} {
-		s.Die(name, name, fmt.Sprintf("mail %q: dial tcp %s.mail:25: refused", name, name))
+	for n, name := range []string{"ann", "bob", "eve"} {
+		s.Die(name, name, fmt.Sprintf("mail %q: dial tcp 10.0.0.%d:25: refused", name, n))
 	}
 	for n := range 22 {
 		s.Die(fmt.Sprint(n), fmt.Sprint(n), "reason "+string(rune('a'+n)))

@@ -19,26 +19,28 @@ import (
 //go:embed pages
 var files embed.FS
 
-var pageNames = []string{"overview", "dead", "stale", "cause", "confirm", "job", "event", "key", "search", "audit", "subscription", "waiting", "scheduled", "schedule", "sagas", "verify", "error"}
+var pageNames = []string{"overview", "dead", "letters", "confirm", "job", "event", "key", "search", "audit", "subscription", "waiting", "scheduled", "schedule", "sagas", "verify", "error"}
 
 // parse returns the templates of one console, by the names of their pages.
 func parse(traces trail.TraceURL) map[string]*template.Template {
 	own := template.FuncMap{"traceURL": traces.Of}
-	shared := template.Must(template.New("").Funcs(functions).Funcs(own).ParseFS(files, "pages/layout.html", "pages/parts.html"))
+	shared := template.Must(template.New("").Funcs(functions).Funcs(own).ParseFS(files, "pages/layout.html", "pages/parts.html", "pages/selection.html"))
 	all := make(map[string]*template.Template, len(pageNames))
 	for _, name := range pageNames {
 		all[name] = template.Must(template.Must(shared.Clone()).ParseFS(files, "pages/"+name+".html"))
 	}
+	all["stale"] = all["letters"] // it has its own place in the navigation
 	return all
 }
 
 var functions = template.FuncMap{
 	"ago": ago, "due": due, "number": number, "bounded": bounded, "visible": visible, "span": span, "tone": tone, "count": count,
 	"groupAt": groupAt, "groupURL": groupURL, "pauseIn": pauseIn, "retention": retention,
-	"steps": shownSteps, "stateTone": stateTone, "causeTitle": inboxstore.CauseTitle,
+	"steps": shownSteps, "stateTone": stateTone,
 	"problem": label.Problem, "answer": label.Answer, "reason": label.Reason, "step": label.Step, "instance": label.Instance,
 	"boundedRows": func(n int64) string { return bounded(int(n)) },
 	"letters":     func(n int) string { return plural(n, "dead letter") },
+	"events":      func(n int) string { return plural(n, "event") },
 	"attempts":    func(n int) string { return plural(n, "attempt") },
 	"iso":         func(t time.Time) string { return t.UTC().Format("2006-01-02T15:04:05.000Z") },
 }

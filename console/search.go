@@ -44,6 +44,7 @@ type searchPage struct {
 // causeHit is a dead letter that stands for its cause.
 type causeHit struct {
 	Service string
+	Error   string // the text that narrows the cause; empty if the search has found its type
 	*inbox.Parked
 }
 
@@ -158,7 +159,11 @@ func (p *searchPage) findInInbox(ctx context.Context, s *fleet.Service) error {
 		case e.State == inbox.StateDead && e.Cause != "":
 			if !causes[e.Cause] {
 				causes[e.Cause] = true
-				p.Causes = append(p.Causes, causeHit{s.Name, e})
+				found := causeHit{Service: s.Name, Parked: e}
+				if !strings.EqualFold(e.Type, p.Text) {
+					found.Error = p.Text
+				}
+				p.Causes = append(p.Causes, found)
 			}
 		case !events[e.Sequence] && len(events) < shownHits:
 			events[e.Sequence] = true

@@ -57,10 +57,9 @@ func TestConsoleShowsAnIncidentThatOperatorsCanEnd(t *testing.T) {
 	}
 	redrive := func(cause string) {
 		await.Success(t, "the console takes the order", func() error {
-			list := page(cause)
-			_, err := body(http.PostForm(address+"act", url.Values{
-				"s": {"fulfillment"}, "action": {"redrive"}, "why": {"the depot is back"}, "rate": {"1000"},
-				"cause": {field(list, "cause")}, "upto": {field(list, "upto")},
+			order := strings.TrimPrefix(html.UnescapeString(cause), "cause") + "&action=redrive"
+			_, err := body(http.PostForm(address+"act"+order, url.Values{
+				"why": {"the depot is back"}, "rate": {"1000"}, "seal": {field(page("confirm"+order), "seal")},
 			}))
 			return err // the page has an error if an earlier order has just redriven the last letter
 		})

@@ -17,3 +17,15 @@ func Parked(ctx context.Context, in *inbox.Inbox, f inbox.Filter) ([]inbox.Parke
 	stale, err := in.Parked(ctx, f)
 	return append(parked, stale...), err
 }
+
+// Behind returns how many events wait behind each of these letters, by its sequence.
+func Behind(ctx context.Context, in *inbox.Inbox, letters []inbox.Parked) (map[int64]int, error) {
+	var holding []int64
+	for i := range letters {
+		if letters[i].Holds {
+			holding = append(holding, letters[i].Sequence)
+		}
+	}
+	each, _, err := in.Behind(ctx, holding...)
+	return each, err
+}

@@ -57,7 +57,7 @@
   test: TestSearchSaysWhichRowsItHasNotRead
 
 - promise: The button of a redrive does not count letters that the group refuses.
-  file: console/letters.go
+  file: console/confirm.go
   old: "max(p.Count-len(p.Trial.Refused), 0)"
   new: "p.Count"
   package: console

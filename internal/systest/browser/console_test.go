@@ -48,7 +48,7 @@ func TestBrowserRepairsAnIncident(t *testing.T) {
 			b.is("the letters are there", `document.querySelectorAll("input[type=checkbox]").length === 5`)
 			b.is("nothing is wider than the screen", `document.documentElement.scrollWidth <= innerWidth`)
 
-			b.run(chromedp.Click(`input[value=first]`), chromedp.Click(`button[value=redrive]`))
+			b.run(chromedp.SendKeys(`input[name=first]`, "1"), chromedp.Click(`button[value=redrive]`))
 			b.confirm("1 dead letter")
 			b.reloadsUntil("one letter is redriven", `document.getElementById("state").textContent.includes("Done: 1 of 1 dead letter")`)
 			if n := s.Dead(); n != 4 {

@@ -42,6 +42,7 @@ func badRelease(t *testing.T) *consoletest.Site {
 	for n := range 3 {
 		s.Die(fmt.Sprint("dead-", n), fmt.Sprint("order-", n), "no warehouse delivers to https://maps.example.com/addresses/AAAAAAAABBBBBBBBCCCCCCCCDDDDDDDDEEEEEEEEFFFFFFFF")
 	}
+	s.Wait("held", "order-1")
 	s.Die("stale", "order-9", "version 1 came after version 2")
 	for _, text := range []string{
 		`UPDATE seambus_parked SET state = 'stale', grp = 'billing' WHERE event_id = 'stale'`,
@@ -97,6 +98,7 @@ func TestBrowserFitsWordsIntoTheirColumns(t *testing.T) {
 	for _, link := range []string{
 		"", "subscription?group=shipping&topic=orders", "subscription?topic=orders&group=shiping", "dead", "cause?id=" + dead[0].Cause, "waiting", "scheduled", "stale", "sagas", "verify", "audit",
 		strings.Replace(consoletest.ScheduleLink, "s=&", "s=warehouse&", 1),
+		"letters?error=maps&since=2h", "letters?state=held", "confirm?state=stale&action=redrive",
 		"event?id=dead-0", "key?key=order-1", "search?q=order-1", "search?q=currency", "confirm?action=discard&upto=99&cause=" + dead[0].Cause,
 	} {
 		b.run(chromedp.Navigate(s.URL + link))

@@ -142,11 +142,7 @@ func (s *Site) AwaitBroker() *Site {
 // Handle lets group shipping handle an event of topic orders.
 func (s *Site) Handle(id string) {
 	s.tb.Helper()
-	msg := message.NewMessage(id, nil)
-	msg.Metadata = message.Metadata{event.MetaID: id, header.Type: "order.shipped", header.Source: "shop"}
-	msg.SetContext(transport.WithDelivery(s.tb.Context(), &transport.Delivery{Topic: "orders", Group: "shipping"}))
-	_, err := s.Inbox.Middleware("")(func(*message.Message) ([]*message.Message, error) { return nil, nil })(msg)
-	must(s.tb, err)
+	s.Deliver(event.Envelope{ID: id})
 }
 
 // Die makes an event a dead letter.
@@ -158,6 +154,34 @@ func (s *Site) Die(id, key, reason string) {
 		Message: msg, Topic: "orders", Group: "shipping", Handler: "ship", ID: id, Source: "shop", Key: key,
 		Class: event.ClassPermanent, Reason: reason, Attempts: 3, Time: time.Now(),
 	}))
+}
+
+// Wait delivers an event whose key a dead letter holds.
+func (s *Site) Wait(id, key string) {
+	s.tb.Helper()
+	s.Deliver(event.Envelope{ID: id, PartitionKey: key})
+}
+
+// Deliver gives group shipping an event of topic orders.
+func (s *Site) Deliver(e event.Envelope) {
+	s.tb.Helper()
+	e.Source, e.Type = "shop", "order.shipped"
+	msg := e.Message()
+	msg.SetContext(transport.WithDelivery(s.tb.Context(), &transport.Delivery{Topic: "orders", Group: "shipping"}))
+	_, err := s.Inbox.Middleware("")(func(*message.Message) ([]*message.Message, error) { return nil, nil })(msg)
+	must(s.tb, err)
+}
+
+// IDs returns the ids of the events in a state, separated by spaces.
+func (s *Site) IDs(state string) string {
+	s.tb.Helper()
+	found, err := s.Inbox.Parked(s.tb.Context(), inbox.Filter{State: state, Limit: 1000})
+	must(s.tb, err)
+	ids := make([]string, len(found))
+	for i := range found {
+		ids[i] = found[i].ID
+	}
+	return strings.Join(ids, " ")
 }
 
 // Fail stores an event whose third attempt has failed, and that waits for the next one.
