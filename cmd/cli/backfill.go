@@ -16,6 +16,7 @@ import (
 	"github.com/seambus/seambus/inbox"
 	"github.com/seambus/seambus/internal/events/metadata"
 	"github.com/seambus/seambus/internal/private"
+	"github.com/seambus/seambus/internal/safetext/input"
 	"github.com/seambus/seambus/outbox"
 )
 
@@ -68,7 +69,7 @@ only one outbox, so if several producers record events of one key, these events 
 }
 
 func (f *backfillFlags) run(c *cobra.Command, _ []string) error {
-	since, err := parseTime(f.since, time.Now())
+	since, err := input.Time(f.since, time.Now())
 	if err != nil {
 		err = fmt.Errorf("--since: %w", err)
 	}
@@ -124,7 +125,7 @@ func (f *backfillFlags) resume(c *cobra.Command, in *inbox.Inbox) error {
 	if err != nil {
 		return err
 	}
-	since, err := parseTime(f.since, s.Began) // a duration counts back from the time at which the backfill began
+	since, err := input.Time(f.since, s.Began) // a duration counts back from the time at which the backfill began
 	if err != nil {
 		return err
 	}

@@ -25,7 +25,7 @@ var readers = []string{
 func changesNothing(c *cobra.Command) bool {
 	set := func(flag string) bool { return c.Flag(flag) != nil && c.Flag(flag).Value.String() == "true" }
 	path := pathOf(c)
-	return slices.Contains(readers, path) || slices.Contains([]string{"metrics", "swap status"}, path) || path == "verify" && !set("repair") || set("dry-run")
+	return slices.Contains(readers, path) || slices.Contains([]string{"metrics", "swap status", "deadletter export"}, path) || path == "verify" && !set("repair") || set("dry-run")
 }
 
 // pathOf returns the words of a command after "seambus".

@@ -9,6 +9,7 @@ import (
 
 	"github.com/seambus/seambus/inbox"
 	"github.com/seambus/seambus/internal/db/dialect"
+	"github.com/seambus/seambus/internal/safetext/input"
 )
 
 func inboxCommand(own ownDrivers) *cobra.Command {
@@ -27,7 +28,7 @@ If a new event of a key arrives between the two commands, the replayed events fo
 "seambus backfill --again" instead.`,
 		Example: "  seambus inbox forget --config seambus.yaml --group shipping --key 41 --by ann --why 'replay after a bug' --dry-run",
 		RunE: func(c *cobra.Command, _ []string) (err error) {
-			if o.Since, err = parseTime(since, time.Now()); err != nil {
+			if o.Since, err = input.Time(since, time.Now()); err != nil {
 				err = fmt.Errorf("--since: %w", err)
 			}
 			if o.Group == "" || o.Key == "" && since == "" {

@@ -11,7 +11,7 @@ import (
 
 // selectors are the flags that choose what a command works on. If such a flag takes one value and is
 // repeated, package pflag keeps only the last, and the command would silently leave out the others.
-var selectors = []string{"config", "from", "database", "outbox", "prefix", "queue", "group", "topic", "type", "key", "class", "id", "state"}
+var selectors = []string{"config", "from", "database", "outbox", "prefix", "queue", "group", "topic", "type", "key", "class", "id", "state", "error"}
 
 // watchedValue remembers the different values that a flag was given.
 type watchedValue struct {

@@ -3,6 +3,7 @@ package cli
 import (
 	"context"
 	"errors"
+	"strings"
 	"testing"
 	"time"
 
@@ -41,6 +42,8 @@ func TestRunbooksForAWaitingEvent(t *testing.T) {
 		r.next(exitOK)
 		r.ask("step 3")
 		r.turnTo("Discard a dead letter")
+		_, seal, _ := strings.Cut(r.next(exitOK, "would discard: 1", "1 of group billing on orders"), "--confirm ")
+		r.example("7-65f2…", strings.TrimSpace(seal))
 		r.next(exitOK, "done: 1")
 		r.ask("the discard")
 	})

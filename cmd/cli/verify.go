@@ -12,6 +12,7 @@ import (
 
 	"github.com/seambus/seambus/internal/db/dialect"
 	"github.com/seambus/seambus/internal/ops/system"
+	"github.com/seambus/seambus/internal/safetext/input"
 	"github.com/seambus/seambus/verify"
 )
 
@@ -121,7 +122,7 @@ func (f *verifyFlags) check() (err error) {
 	if len(f.files) == 0 {
 		errs = append(errs, errors.New("--config FILE is required, for each producer and consumer"))
 	}
-	if f.options.Since, err = parseTime(f.since, time.Now()); err != nil {
+	if f.options.Since, err = input.Time(f.since, time.Now()); err != nil {
 		errs = append(errs, fmt.Errorf("--since: %w", err))
 	} else if f.options.Since.After(time.Now()) {
 		errs = append(errs, fmt.Errorf("--since is %.40q, want a time in the past", f.since))

@@ -1,0 +1,157 @@
+package cli
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/seambus/seambus/inbox"
+	"github.com/seambus/seambus/internal/ops/trail"
+)
+
+// listedStates are the values of --state.
+var listedStates = []string{inbox.StateDead, inbox.StateHeld, inbox.StateWaiting, inbox.StateDiscarded, inbox.StateStale}
+
+// bindSelection adds the flags that only these commands have for their selection.
+func (f *letterFlags) bindSelection(list, export, redrive, discard *cobra.Command) {
+	for _, c := range []*cobra.Command{list, export, redrive, discard} {
+		c.Flags().StringVar(&f.filter.Error, "error", "", "only if the error contains this text; it has no wildcards, and the case of A to Z is ignored")
+		c.Flags().Int64SliceVar(&f.sequences, "seq", nil, "only these `numbers` of the column SEQ, separated by commas")
+		run := c.RunE
+		c.RunE = func(c *cobra.Command, args []string) error {
+			if err := f.checkSelection(c); err != nil {
+				return fmt.Errorf("%w: %w", errUsage, err)
+			}
+			return run(c, args)
+		}
+	}
+	for _, c := range []*cobra.Command{list, export} {
+		c.Flags().BoolVar(&f.order.Stale, "stale", false, "stale events instead: they were not handled, because a later version of their key came first")
+		c.Flags().StringVar(&f.filter.State, "state", "", "events in this state instead: discarded, held (behind another event of their key), or waiting (held or ready)")
+	}
+	for _, c := range []*cobra.Command{export, redrive, discard} {
+		c.Flags().IntVar(&f.first, "first", 0, "only this number of the selected letters, oldest first")
+	}
+	for _, c := range []*cobra.Command{redrive, discard} {
+		c.Flags().StringVar(&f.seal, "confirm", "", "the `seal` that --dry-run has printed: take exactly the letters that it has shown, or fail")
+	}
+}
+
+// checkSelection refuses an empty value, such as that of an unset variable, because it would select more letters.
+func (f *letterFlags) checkSelection(c *cobra.Command) error {
+	var errs []error
+	for _, name := range []string{"error", "confirm"} {
+		if c.Flags().Changed(name) && c.Flag(name).Value.String() == "" {
+			errs = append(errs, fmt.Errorf("--%s is empty: give a value, or leave the flag out", name))
+		}
+	}
+	if c.Flags().Changed("first") && f.first < 1 {
+		errs = append(errs, fmt.Errorf("--first is %d, want 1 or more", f.first))
+	}
+	if state := f.filter.State; c.Flags().Changed("state") && (!slices.Contains(listedStates, state) || f.order.Stale) {
+		errs = append(errs, fmt.Errorf("--state is %.40q, want one of %s, and no --stale", state, strings.Join(listedStates, ", ")))
+	}
+	if c.Flags().Changed("seq") {
+		f.filter = f.filter.Only(f.sequences...)
+	}
+	return errors.Join(errs...)
+}
+
+// state returns the state of the selected events.
+func (f *letterFlags) state() string {
+	if f.order.Stale {
+		return inbox.StateStale
+	}
+	return cmp.Or(f.filter.State, inbox.StateDead)
+}
+
+// selection returns the letters that the flags select now.
+func (f *letterFlags) selection(c *cobra.Command, in *inbox.Inbox) (inbox.Selection, error) {
+	filter := f.filter
+	filter.State, filter.Limit = f.state(), f.first
+	found, err := in.Select(c.Context(), filter, f.seal)
+	if errors.Is(err, inbox.ErrChanged) {
+		err = fmt.Errorf("nothing was done: %w; run the command with --dry-run and without --confirm again", err)
+	}
+	return found, err
+}
+
+func (f *letterFlags) export(c *cobra.Command, _ []string) error {
+	if err := f.check(); err != nil {
+		return err
+	}
+	return f.withInbox(c, func(in *inbox.Inbox) error {
+		found, err := f.selection(c, in)
+		if err != nil {
+			return err
+		}
+		return trail.Export(c.Context(), c.OutOrStdout(), in, found.Filter, printable)
+	})
+}
+
+// preview is what --dry-run shows of the selected letters.
+type preview struct {
+	Count  int           `json:"count"`
+	Groups []inbox.Tally `json:"groups"`
+	Errors []inbox.Tally `json:"errors"`
+	First  []letter      `json:"first"`
+	Behind int           `json:"behind"` // events that wait for the letters
+	Seal   string        `json:"seal"`
+}
+
+// These limit the lines of a preview.
+const (
+	previewedLetters = 5
+	previewedErrors  = 10
+)
+
+// preview limits the order to the letters of --first and --confirm. With --dry-run it describes the letters;
+// otherwise the result is nil.
+func (f *letterFlags) preview(c *cobra.Command, in *inbox.Inbox) (p *preview, _ error) {
+	limited := f.first > 0 || f.seal != ""
+	if c.Flag("confirm") == nil || !limited && !f.order.DryRun { // the commands for waiting events lack the flag
+		return p, nil
+	}
+	found, err := f.selection(c, in)
+	if limited {
+		f.order.Filter = found.Filter
+	}
+	if err != nil || !f.order.DryRun || len(found.Sequences) == 0 {
+		return nil, err
+	}
+	p = &preview{Count: len(found.Sequences), Groups: found.Groups, Errors: found.Errors, Seal: found.Seal}
+	found.Filter.Limit = previewedLetters
+	if p.First, err = lettersOf(c.Context(), in, found.Filter); err != nil {
+		return nil, err
+	}
+	_, p.Behind, err = in.Behind(c.Context(), found.Sequences...)
+	return p, err
+}
+
+// print does nothing if p is nil.
+func (p *preview) print(c *cobra.Command) error {
+	if p == nil {
+		return nil
+	}
+	for _, g := range p.Groups {
+		c.Printf("%d of group %s on %s\n", g.Count, printable(g.Group), printable(g.Topic))
+	}
+	rest := p.Count
+	for _, e := range p.Errors[:min(len(p.Errors), previewedErrors)] {
+		c.Printf("%d with the error: %s\n", e.Count, printable(e.Text))
+		rest -= e.Count
+	}
+	if rest > 0 {
+		c.Printf("%d with other errors\n", rest)
+	}
+	if p.Behind > 0 {
+		c.Printf("events that wait behind them and will go on: %d\n", p.Behind)
+	}
+	err := printTable(c.OutOrStdout(), p.First)
+	c.Printf("to take exactly these, replace --dry-run with --confirm %s\n", p.Seal)
+	return err
+}

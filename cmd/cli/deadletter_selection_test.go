@@ -1,0 +1,79 @@
+package cli
+
+import (
+	"encoding/json"
+	"fmt"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/seambus/seambus/internal/testkit/dialecttest"
+)
+
+func TestCommandsTakeTheSelectedLetters(t *testing.T) {
+	t.Parallel()
+	dialecttest.Each(t, func(t *testing.T, d dialecttest.Database) {
+		const dead = `SELECT count(*) FROM seambus_parked WHERE state = 'dead'`
+		i := newIncident(t, d)
+		i.broken.Store(true)
+		for n, order := range []string{"1", "2", "3", "4"} {
+			i.publish(shipped{order, 1})
+			i.await(n+1, dead)
+		}
+		i.publish(shipped{"4", 2})
+		i.await(1, `SELECT count(*) FROM seambus_parked WHERE state = 'held'`)
+		d.Exec(t, i.db, `UPDATE seambus_parked SET reason = $1 WHERE state = 'dead' AND partition_key <> '2'`, "=100% \x1b[2Jfull")
+		run := func(want int, line string, parts ...string) string {
+			t.Helper()
+			out := i.command(want, strings.Fields("deadletter "+line)...)
+			for _, part := range parts {
+				if !strings.Contains(out, part) || strings.Contains(out, "\x1b") {
+					t.Errorf("%s lacks %q, or has a control character:\n%s", line, part, out)
+				}
+			}
+			return out
+		}
+		list := func(flags, want string) (letters []letter) {
+			t.Helper()
+			if err := json.Unmarshal([]byte(run(0, "list --json "+flags)), &letters); err != nil {
+				t.Fatal(err)
+			}
+			var got []string
+			for _, l := range letters {
+				got = append(got, fmt.Sprintf("%s+%d", l.ID, l.Behind))
+			}
+			if strings.Join(got, " ") != want {
+				t.Fatalf("list %s: %v, want %s", flags, got, want)
+			}
+			return letters
+		}
+		full := list("--error %", "1-1+0 3-1+0 4-1+1")
+		list("--state held", "4-2+0")
+		if out := run(0, "export --error % --first 2", ",1-1,", ",3-1,", `'=100% \x1b[2Jfull`); strings.Count(out, "\n") != 3 {
+			t.Errorf("want two letters:\n%s", out)
+		}
+
+		const discard = "discard --by ada --why test --error % "
+		seal := func(parts ...string) string {
+			return regexp.MustCompile(`--confirm \S+`).FindString(run(0, discard+"--dry-run", parts...))
+		}
+		old := seal("would discard: 3", "3 of group shipping on orders", `3 with the error: =100% \x1b`, "will go on: 1", "3-1")
+		run(0, discard+"--first 1", "done: 1")
+		run(1, discard+old, "nothing was done")
+		run(0, fmt.Sprint(discard, "--seq ", full[1].Sequence), "done: 1")
+		now := seal("would discard: 1")
+		i.publish(shipped{"5", 1})
+		i.await(3, dead)
+		d.Exec(t, i.db, `UPDATE seambus_parked SET reason = '%' WHERE partition_key = '5'`)
+		i.broken.Store(false)
+		run(0, discard+now, "done: 1")
+		list("--state discarded", "1-1+0 3-1+0 4-1+0")
+		run(0, "redrive --by ada --why test --error WAREHOUSE", "done: 1")
+		list("", "5-1+0")
+
+		for _, flag := range []string{"--error=", "--confirm=", "--first=0", "--seq="} {
+			run(exitUsage, "discard --by ada --why test --group shipping "+flag, strings.Split(flag, "=")[0])
+		}
+		run(exitUsage, "list --state gone", "want one of dead")
+	})
+}
