@@ -38,7 +38,7 @@ func (b *browser) shows(selector string, texts ...string) {
 func (b *browser) carryOut(count string) {
 	b.t.Helper()
 	b.shows("#count", count)
-	b.run(chromedp.SendKeys(`#rate`, "0")) // 500 a second
+	b.is("the rate is set", `document.getElementById("rate").value = 10000`)
 	b.confirm(count)
 	b.reloadsUntil("the order is done", `document.getElementById("state").textContent.includes("Done")`)
 	b.quiet()
