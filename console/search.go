@@ -38,7 +38,7 @@ type searchPage struct {
 	Causes    []causeHit
 	Events    []hit // by their type or error
 
-	UnreadForKey, UnreadForType []string // tables that were not read to their end
+	UnreadForType []string // tables that were not read to their end
 }
 
 // causeHit is a dead letter that stands for its cause.
@@ -81,19 +81,16 @@ func (p *searchPage) find(q *request) error {
 	if p.Text == "" {
 		return nil
 	}
-	// The search for a key takes most of the time. It runs beside the others, and sets other fields.
-	keyErr := make(chan error, 1)
-	go func() { keyErr <- p.findKey(q) }()
-	return errors.Join(p.findOthers(q), <-keyErr)
+	return errors.Join(p.findKey(q), p.findOthers(q))
 }
 
 func (p *searchPage) findKey(q *request) error {
-	found, err := trail.ByKey(q.Context(), q.c.services, p.Text, "", q.scope())
+	found, err := trail.ByKey(q.Context(), q.c.services, p.Text, "")
 	if err != nil {
 		return err
 	}
 	slices.Reverse(found.Events)
-	p.OfKey, p.UnreadForKey = found.Events[:min(len(found.Events), shownHits)], found.Unread
+	p.OfKey = found.Events[:min(len(found.Events), shownHits)]
 	p.Instances, err = q.c.instances(q, p.Text)
 	return err
 }

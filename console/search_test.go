@@ -31,12 +31,12 @@ func TestSearchSaysWhichRowsItHasNotRead(t *testing.T) { //nolint:paralleltest /
 	s := visit(t, consoletest.NewHurried(t))
 	s.exec(`UPDATE seambus_outbox SET type = 'order.rare' WHERE seq = 1`)
 	s.exec(`INSERT INTO seambus_outbox (event_id, topic, type, created_at, state) VALUES ('last', 'orders', 'order.placed', 1, 3)`)
-	for text, unread := range map[string]string{"old": "were searched for the key", "order.rare": "only the latest 5,000 rows were searched for the type"} {
-		s.has(s.get(http.StatusOK, "search?q="+text), "Nothing was found", unread, "all=1")
-		page := s.get(http.StatusOK, "search?all=1&q="+text)
-		s.has(page, `<a href="event?id=e1">`)
-		s.lacks(page, unread)
-	}
+	const unread = "only the latest 5,000 rows were searched for the type"
+	s.has(s.get(http.StatusOK, "search?q=order.rare"), "Nothing was found", unread, "all=1")
+	page := s.get(http.StatusOK, "search?all=1&q=order.rare")
+	s.has(page, `<a href="event?id=e1">`)
+	s.lacks(page, unread)
+	s.has(s.get(http.StatusOK, "search?q=old"), `<a href="event?id=e1">`) // a key has an index
 }
 
 func TestSearchFindsAUUIDInCapitals(t *testing.T) {

@@ -87,7 +87,7 @@ const (
 // Events erases what the order selects. A nil error does not mean that all is gone: check
 // [Report].Complete.
 //
-// Events reads each table in pages, and changes each event in a short transaction of its own. If a
+// Events changes each event in a short transaction of its own. If a
 // database cannot be read at the start, it changes nothing. After any other error, call it again: it
 // continues with what is left. Inside an inbox transaction it returns [inbox.ErrNested].
 func Events(ctx context.Context, services []Service, o Order) (*Report, error) {

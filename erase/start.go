@@ -57,9 +57,13 @@ func (s *search) learnStart(ctx context.Context, g *inboxstore.GroupReader) erro
 		return err
 	}
 	for _, o := range s.outboxes {
-		box, err := outboxstore.OpenReader(ctx, o.DB, o.Prefix, time.Time{}, time.Time{})
+		box, err := outboxstore.OpenReader(ctx, o.DB, o.Prefix, time.Time{})
+		if err != nil {
+			return err
+		}
+		rows, err := box.Numbers(ctx, g.Topic, time.Time{}, box.Last)
 		if err == nil {
-			err = box.Walk(ctx, g.Topic, box.Spans[g.Topic], learn)
+			err = box.Walk(ctx, rows, learn)
 		}
 		if err != nil {
 			return err

@@ -118,8 +118,8 @@ type Row struct {
 	NotBefore, LastAttempt, Published time.Time
 }
 
-// Rows returns the rows that match f, in the order in which they were recorded. Only a search by ID
-// has an index: of the other rows, all between After and UpTo are read until Limit rows are found.
+// Rows returns the rows that match f, in the order in which they were recorded. No index has Type,
+// Cause or Until: with only these, all rows between After and UpTo are read until Limit rows are found.
 func (op *Operator) Rows(ctx context.Context, f Filter) ([]Row, error) {
 	f.Limit = cmp.Or(f.Limit, defaultRows)
 	found, err := op.store.Operations.List(ctx, store.Filter(f))

@@ -91,7 +91,7 @@ func (c *comparison) peek(ctx context.Context, p transport.Peeker, ordered bool)
 	ahead := make(map[lane]int64) // the highest number of the suspects that were shown
 	const waits = 0               // takes the place of a suspect's number
 	for _, s := range c.sides {
-		s.waiting = make(numbers)
+		s.waiting = make(scan.Numbers)
 		slices.SortFunc(s.suspects, func(a, b suspect) int { return cmp.Compare(a.hash, b.hash) })
 	}
 	err := p.Peek(ctx, c.Topic, c.Group, func(msg *message.Message) {
@@ -101,7 +101,7 @@ func (c *comparison) peek(ctx context.Context, p transport.Peeker, ordered bool)
 			if !found || s.suspects[i].seq == waits {
 				continue
 			}
-			s.waiting.add(s.suspects[i].seq)
+			s.waiting.Add(s.suspects[i].seq)
 			if key := transport.Key(msg); c.order != nil && ordered && key != "" {
 				l := lane{s, maphash.String(c.seed, key)}
 				if s.suspects[i].seq < ahead[l] {
@@ -124,7 +124,7 @@ func (c *comparison) peek(ctx context.Context, p transport.Peeker, ordered bool)
 // record shows that an event was on its way. A repair does not wait, because new events could overtake the
 // lost ones meanwhile.
 func (c *comparison) waits() bool {
-	return c.opaque && (c.order == nil || c.order.DryRun) && c.suspects() > 0 && time.Since(c.arrived) < arrivalPatience
+	return c.opaque && (c.order == nil || c.order.DryRun) && c.sides.suspects() > 0 && time.Since(c.arrived) < arrivalPatience
 }
 
 // awaitArrivals calls end for each comparison when its wait is over, unless ctx ends first. The groups share
@@ -139,9 +139,9 @@ func awaitArrivals(ctx context.Context, waiting []*comparison, end func(*compari
 		}
 		var left []*comparison
 		for _, c := range waiting {
-			before := c.suspects()
+			before := c.sides.suspects()
 			err := c.recheck(ctx, nil)
-			if c.suspects() < before {
+			if c.sides.suspects() < before {
 				c.arrived = time.Now()
 			}
 			if err == nil && c.waits() && time.Since(began) < arrivalLimit {

@@ -26,11 +26,13 @@ type comparison struct {
 	opaque  bool   // the broker keeps messages, but does not show them
 	lagging bool   // the topic is quiet, but the broker has messages for the group
 	answer  answer
+	since   time.Time // [Options] Since, or shortly before the first suspect was recorded if that is earlier
 	arrived time.Time // when the group last got a suspect, or when the wait for them began
 	seed    maphash.Seed
-	sides   []*side
+	sides   sides
 	known   fate.Group
-	matched numbers         // of the inbox's ids whose events were found in an outbox
+	ids     scan.Numbers    // of the inbox's ids to compare
+	matched scan.Numbers    // of the inbox's ids whose events were found in an outbox
 	orphans map[uint64]bool // the hashes of their keys
 	reuses  []reuse
 	result  *Group
@@ -42,12 +44,16 @@ type comparison struct {
 type side struct {
 	*producer
 
+	rows         scan.Numbers // to compare
 	suspects     []suspect
 	latest       map[uint64]latest // by the hash of a key
-	staleInPlace numbers           // of the absent rows that follow a higher version of their key
-	waiting      numbers           // of the rows that the broker has shown
+	staleInPlace scan.Numbers      // of the absent rows that follow a higher version of their key
+	waiting      scan.Numbers      // of the rows that the broker has shown
 	operator     *outbox.Operator  // reads payloads; nil until then
 }
+
+// sides are the producers in a comparison.
+type sides []*side
 
 // suspect is a published event of which the group had no record. A stopped group may have millions, so the
 // rest of the row is read again when it is needed.
@@ -58,20 +64,18 @@ type suspect struct {
 
 func newComparison(s *subscription, o *Options, order *Order, result *Group) *comparison {
 	*result = Group{Service: s.service.Name, Topic: s.Topic, Group: s.Group}
-	c := &comparison{subscription: s, options: o, order: order, seed: maphash.MakeSeed(), result: result}
+	c := &comparison{subscription: s, options: o, order: order, since: o.Since, seed: maphash.MakeSeed(), result: result}
 	for _, p := range s.producers {
-		c.sides, c.total = append(c.sides, &side{producer: p}), c.total+p.Spans[s.Topic].Rows
+		c.sides = append(c.sides, &side{producer: p})
 	}
 	return c
 }
 
 // begin counts the events whose state is clear, and asks the broker about the others.
 func (c *comparison) begin(ctx context.Context) error {
-	if c.inbox == nil {
-		c.result.Unknown = c.total
-		return c.noInbox
+	if err := c.selectRows(ctx); err != nil {
+		return err
 	}
-	c.total += c.inbox.Span.Rows
 	past, err := c.inbox.PastEnd(ctx)
 	if err != nil {
 		return err
@@ -81,10 +85,10 @@ func (c *comparison) begin(ctx context.Context) error {
 	c.known.Backfilled = past > 0
 	c.known.Broker = c.service.Broker
 	c.known.Seen = make(map[string]bool)
-	c.matched = make(numbers)
+	c.matched = make(scan.Numbers)
 	c.orphans = make(map[uint64]bool)
 	for _, s := range c.sides {
-		if err := s.Walk(ctx, c.Topic, s.Spans[c.Topic], func(rows []outboxstore.Entry) error { return c.match(ctx, s, rows) }); err != nil {
+		if err := s.Walk(ctx, s.rows, func(rows []outboxstore.Entry) error { return c.match(ctx, s, rows) }); err != nil {
 			return err
 		}
 		if err := s.ReadRetention(ctx); err != nil { // a sweep may have run ahead of the walk
@@ -92,11 +96,13 @@ func (c *comparison) begin(ctx context.Context) error {
 		}
 	}
 	c.countDue()
-	c.doubtProducers()
+	if err := c.doubtProducers(ctx); err != nil {
+		return err
+	}
 	if err := c.doubtExpired(ctx); err != nil {
 		return err
 	}
-	if c.suspects() == 0 {
+	if c.sides.suspects() == 0 {
 		return nil
 	}
 	c.answer = c.askBroker(ctx)
@@ -105,9 +111,26 @@ func (c *comparison) begin(ctx context.Context) error {
 	return err
 }
 
+// selectRows finds the rows of the outboxes and of the inbox that the comparison reads.
+func (c *comparison) selectRows(ctx context.Context) (err error) {
+	for _, s := range c.sides {
+		if s.rows, err = s.Numbers(ctx, c.Topic, c.options.Since, s.Last); err != nil {
+			return err
+		}
+		c.total += s.rows.Len()
+	}
+	if c.inbox == nil {
+		c.result.Unknown = c.total
+		return c.noInbox
+	}
+	c.ids, err = c.inbox.Numbers(ctx, c.options.Since)
+	c.total += c.ids.Len()
+	return err
+}
+
 // end counts the suspects that are left, and the orphans.
 func (c *comparison) end(ctx context.Context) error {
-	if c.suspects() > 0 {
+	if c.sides.suspects() > 0 {
 		if err := c.judge(ctx); err != nil {
 			return err
 		}
@@ -117,9 +140,6 @@ func (c *comparison) end(ctx context.Context) error {
 
 // match counts the rows whose state is clear. The others become suspects.
 func (c *comparison) match(ctx context.Context, s *side, rows []outboxstore.Entry) error {
-	rows = slices.DeleteFunc(rows, func(r outboxstore.Entry) bool {
-		return r.State >= outboxstore.Published && r.Published.Before(c.options.Since)
-	})
 	records, err := c.records(ctx, rows)
 	if err != nil {
 		return err
@@ -135,14 +155,17 @@ func (c *comparison) match(ctx context.Context, s *side, rows []outboxstore.Entr
 			e := s.event(row)
 			c.known.Learn(&e, record.Place != 0)
 		}
-		c.matched.add(record.Seq)
-		if c.tooLate(row.Recorded) {
+		c.matched.Add(record.Seq)
+		if c.options.tooLate(row.Recorded) {
 			continue
 		}
 		if facts := shared[row.Seq]; facts != nil {
 			c.countShared(s, row, facts)
 		} else if a := c.fate(s, row, record, inboxstore.KeyVersion{}, fate.Broker{}); a.Inferred {
 			s.suspects = append(s.suspects, suspect{row.Seq, maphash.Comparable(c.seed, row.Identity)})
+			if before := row.Recorded.Add(-idSkew); before.Before(c.since) {
+				c.since = before
+			}
 		} else {
 			c.count(row, a)
 		}
@@ -163,8 +186,8 @@ func (c *comparison) countDue() {
 	}
 }
 
-func (c *comparison) tooLate(t time.Time) bool {
-	return !c.options.Until.IsZero() && !t.Before(c.options.Until)
+func (o *Options) tooLate(t time.Time) bool {
+	return !o.Until.IsZero() && !t.Before(o.Until)
 }
 
 func (s *side) event(row *outboxstore.Entry) fate.Event {
@@ -227,7 +250,7 @@ func (c *comparison) judge(ctx context.Context) error {
 		return err
 	}
 	return c.recheck(ctx, func(s *side, row *outboxstore.Entry, version inboxstore.KeyVersion) bool {
-		waits := s.waiting.has(row.Seq) // behind a later event of its key
+		waits := s.waiting.Has(row.Seq) // behind a later event of its key
 		a := c.fate(s, row, inboxstore.Receipt{}, version, fate.Broker{Has: waits, Lacks: !waits && (c.answer.exact || c.passed(s, row)), Doubt: c.answer.doubt})
 		c.count(row, a)
 		if a.State == fate.Missing {
@@ -325,8 +348,8 @@ func (c *comparison) records(ctx context.Context, rows []outboxstore.Entry) (map
 	return records, c.inbox.AddEnded(ctx, events, records)
 }
 
-func (c *comparison) suspects() (n int) {
-	for _, s := range c.sides {
+func (all sides) suspects() (n int) {
+	for _, s := range all {
 		n += len(s.suspects)
 	}
 	return n

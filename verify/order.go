@@ -3,7 +3,9 @@ package verify
 import (
 	"context"
 	"hash/maphash"
+	"math"
 	"slices"
+	"time"
 
 	"github.com/seambus/seambus/inbox"
 	"github.com/seambus/seambus/internal/broker"
@@ -33,9 +35,9 @@ func (c *comparison) keyOf(row *outboxstore.Entry) uint64 {
 
 // findLatest reads all events of the suspects' keys, and notes the latest one that the group has. It calls
 // absent for each event that the group does not have, or that only waits for a repair to end. If whole is
-// true, it also reads the events before [Options] Since.
+// false, it leaves out events that are older than both [Options] Since and all suspects.
 func (c *comparison) findLatest(ctx context.Context, whole bool, absent func(s *side, row *outboxstore.Entry, version inboxstore.KeyVersion)) error {
-	keys := make([]uint64, 0, c.suspects())
+	keys := make([]uint64, 0, c.sides.suspects())
 	for _, s := range c.sides {
 		for _, e := range s.suspects {
 			keys = append(keys, e.hash)
@@ -48,7 +50,7 @@ func (c *comparison) findLatest(ctx context.Context, whole bool, absent func(s *
 	}
 	for _, s := range c.sides {
 		s.latest = make(map[uint64]latest)
-		s.staleInPlace = make(numbers)
+		s.staleInPlace = make(scan.Numbers)
 		err := c.walkKeys(ctx, s, whole, keys, func(rows []outboxstore.Entry) error {
 			records, versions, err := c.read(ctx, rows)
 			for i := 0; i < len(rows) && err == nil; i++ {
@@ -59,7 +61,7 @@ func (c *comparison) findLatest(ctx context.Context, whole bool, absent func(s *
 					continue
 				}
 				if row.HasVersion && row.Version < s.latest[key].version {
-					s.staleInPlace.add(row.Seq)
+					s.staleInPlace.Add(row.Seq)
 				}
 				absent(s, row, versions[row.Key])
 			}
@@ -80,16 +82,17 @@ func awaitsRepair(r inboxstore.Receipt, upTo int64) bool {
 
 // walkKeys calls fn with the events of the sorted keys, up to the newest. It fills each page, because few
 // rows may have these keys.
-func (c *comparison) walkKeys(ctx context.Context, s *side, whole bool, keys []uint64, fn func([]outboxstore.Entry) error) (err error) {
-	span := s.Spans[c.Topic]
+func (c *comparison) walkKeys(ctx context.Context, s *side, whole bool, keys []uint64, fn func([]outboxstore.Entry) error) error {
+	since := c.since
 	if whole {
-		span.First = 1
+		since = time.Time{}
 	}
-	if span.Last, err = s.Top(ctx); err != nil {
+	seqs, err := s.Numbers(ctx, c.Topic, since, math.MaxInt64)
+	if err != nil {
 		return err
 	}
 	var page []outboxstore.Entry
-	err = s.Walk(ctx, c.Topic, span, func(rows []outboxstore.Entry) error {
+	err = s.Walk(ctx, seqs, func(rows []outboxstore.Entry) error {
 		c.progress(0)
 		for i := range rows {
 			if _, found := slices.BinarySearch(keys, c.keyOf(&rows[i])); found {
@@ -127,7 +130,7 @@ func (s *side) note(key uint64, row *outboxstore.Entry, r inboxstore.Receipt) {
 // earlier one has made stale has no effect in any place, so nothing overtakes it.
 func (c *comparison) overtaken(s *side, row *outboxstore.Entry, version inboxstore.KeyVersion) bool {
 	if outdated(row, version) {
-		return !s.staleInPlace.has(row.Seq)
+		return !s.staleInPlace.Has(row.Seq)
 	}
 	return c.hasLater(s, c.keyOf(row), row.Seq, row.Recorded.UnixMicro())
 }

@@ -15,12 +15,6 @@ import (
 	"github.com/seambus/seambus/internal/store/scan"
 )
 
-// numbers is a set of the numbers of rows. Neighbours share an entry, so a million take less than 1 MiB.
-type numbers map[int64]uint64
-
-func (s numbers) add(n int64)      { s[n>>6] |= 1 << (n & 63) }
-func (s numbers) has(n int64) bool { return n != 0 && s[n>>6]&(1<<(n&63)) != 0 }
-
 // findOrphans searches the outboxes for each applied event that was not matched before.
 func (c *comparison) findOrphans(ctx context.Context) error {
 	if c.partial || len(c.sides) == 0 { // the events may be in an outbox that was not read
@@ -33,9 +27,9 @@ func (c *comparison) findOrphans(ctx context.Context) error {
 	}
 	var reached time.Time // when the last event was recorded that the group has handled and an outbox has
 	var previous inboxstore.Effect
-	return c.inbox.Effects(ctx, func(all []inboxstore.Effect) error {
+	return c.inbox.Effects(ctx, c.ids, func(all []inboxstore.Effect) error {
 		defer c.progress(len(all))
-		page := c.unmatched(previous, all)
+		page := unmatched(c.matched, previous, all)
 		if previous = all[len(all)-1]; page == nil {
 			return nil
 		}
@@ -49,8 +43,10 @@ func (c *comparison) findOrphans(ctx context.Context) error {
 			case found && at.After(e.Handled): // a later event with the same id says nothing about the group
 			case found:
 				reached = at
-			case !c.matched.has(e.Seq) && !e.Past && !e.Handled.Before(c.options.Since) && !c.tooLate(e.Handled):
-				c.judgeEffect(e, reached)
+			case !c.matched.Has(e.Seq) && !e.Past && !e.Handled.Before(c.options.Since) && !c.options.tooLate(e.Handled):
+				if err := c.judgeEffect(ctx, e, reached); err != nil {
+					return err
+				}
 			}
 		}
 		return nil
@@ -59,11 +55,11 @@ func (c *comparison) findOrphans(ctx context.Context) error {
 
 // unmatched returns the effects that were not matched. It includes the effect before each, whose event
 // shows how far the group had come.
-func (c *comparison) unmatched(previous inboxstore.Effect, all []inboxstore.Effect) (page []inboxstore.Effect) {
+func unmatched(matched scan.Numbers, previous inboxstore.Effect, all []inboxstore.Effect) (page []inboxstore.Effect) {
 	for _, e := range all {
 		switch {
-		case c.matched.has(e.Seq):
-		case c.matched.has(previous.Seq):
+		case matched.Has(e.Seq):
+		case matched.Has(previous.Seq):
 			page = append(page, previous, e)
 		default:
 			page = append(page, e)
@@ -96,11 +92,17 @@ func (c *comparison) findEvents(ctx context.Context, page []inboxstore.Effect) (
 }
 
 // judgeEffect decides about an applied event that no outbox has.
-func (c *comparison) judgeEffect(e *inboxstore.Effect, reached time.Time) {
-	owners := slices.DeleteFunc(slices.Clone(c.sides), func(s *side) bool { return !slices.Contains(s.Sources[c.Topic], e.Source) })
+func (c *comparison) judgeEffect(ctx context.Context, e *inboxstore.Effect, reached time.Time) error {
+	owners, err := c.sides.withSource(ctx, c.Topic, e.Source)
+	if err != nil {
+		return err
+	}
+	if len(owners) == 0 {
+		return c.doubtSource(ctx, e)
+	}
 	swept := func(s *side) bool { return s.mayHaveSwept(e, reached) }
 	switch {
-	case len(owners) > 0 && !slices.ContainsFunc(owners, swept):
+	case !slices.ContainsFunc(owners, swept):
 		c.result.Orphans++
 		c.orphans[maphash.String(c.seed, e.Key)] = true
 		c.list(&c.result.OrphanEvents, Event{ID: e.ID, Source: e.Source, Key: e.Key})
@@ -109,30 +111,44 @@ func (c *comparison) judgeEffect(e *inboxstore.Effect, reached time.Time) {
 		}
 	case slices.ContainsFunc(owners, func(s *side) bool { return s.lacksUnexplained(e) }):
 		c.doubt("the group has handled events that the outbox lacks; an earlier retention may have deleted them, or a restore has lost them: compare with your data, or a shorter time")
-	case len(owners) == 0 && allKeep(c.sidesOf(e.Source), e.Handled):
-		c.doubt(fmt.Sprintf("the group also gets events from %q, which no given outbox has: also name that service", e.Source))
 	}
+	return nil
 }
 
-// allKeep reports whether each outbox still has its events of that time. Otherwise a retention explains why
-// none has an event that a group got then. It returns false for the zero time.
-func allKeep(sides []*side, at time.Time) bool {
-	return !slices.ContainsFunc(sides, func(s *side) bool { return !at.After(s.KeptFrom) })
-}
-
-// sidesOf returns the outboxes that have events of a source in any topic. If there are none, it returns all.
-func (c *comparison) sidesOf(source string) (found []*side) {
-	for _, s := range c.sides {
-		for _, sources := range s.Sources {
-			if slices.Contains(sources, source) {
-				found = append(found, s)
-			}
+// doubtSource notes that no outbox has the source of an effect in its topic, unless a retention explains it.
+func (c *comparison) doubtSource(ctx context.Context, e *inboxstore.Effect) (err error) {
+	likely := c.sides
+	if !e.Handled.After(likely.keptFrom()) { // only the retentions of the source's own outboxes matter
+		if likely, err = c.sides.withSource(ctx, "", e.Source); likely == nil {
+			return err
 		}
 	}
-	if found == nil {
-		return c.sides
+	if e.Handled.After(likely.keptFrom()) {
+		c.doubt(fmt.Sprintf("the group also gets events from %q, which no given outbox has: also name that service", e.Source))
 	}
-	return found
+	return nil
+}
+
+// keptFrom returns the time after which each outbox still has its events.
+func (all sides) keptFrom() (from time.Time) {
+	for _, s := range all {
+		if s.KeptFrom.After(from) {
+			from = s.KeptFrom
+		}
+	}
+	return from
+}
+
+// withSource returns the outboxes that have events of a source in a topic. The empty topic stands for all.
+func (all sides) withSource(ctx context.Context, topic, source string) (found sides, _ error) {
+	for _, s := range all {
+		if has, err := s.HasSource(ctx, topic, source); err != nil {
+			return nil, err
+		} else if has {
+			found = append(found, s)
+		}
+	}
+	return found, nil
 }
 
 // idSkew is how far the clock of a producer, which is in its ids, may be ahead.
@@ -190,11 +206,17 @@ func (p *producer) ageOf(e *inboxstore.Effect) age {
 }
 
 // doubtProducers notes if the group may lack events that the comparison does not see.
-func (c *comparison) doubtProducers() {
+func (c *comparison) doubtProducers(ctx context.Context) (err error) {
+	var unexplained bool // the group has parked an event that no retention can have deleted
+	if c.quiet {
+		if unexplained, err = c.inbox.ParkedAfter(ctx, c.sides.keptFrom()); err != nil {
+			return err
+		}
+	}
 	switch {
 	case c.partial:
 		c.doubt("an outbox that may have events of the topic was not compared")
-	case len(c.sides) == 0, c.quiet && (allKeep(c.sides, c.inbox.LastParked) || c.lagging):
+	case len(c.sides) == 0, unexplained, c.lagging:
 		c.doubt("no given outbox has events of the topic: also name the service that publishes it")
 	}
 	for _, s := range c.sides {
@@ -206,4 +228,5 @@ func (c *comparison) doubtProducers() {
 				s.service.Name, s.DeletedBefore.UTC().Format(time.RFC3339)))
 		}
 	}
+	return nil
 }

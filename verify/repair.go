@@ -163,7 +163,7 @@ func (c *comparison) plan(ctx context.Context, order Order) ([]step, error) {
 // planAbsent plans the events of which the group has no record. An earlier event of a missing one's key
 // may still be on its way. It is a step too, because it would otherwise be handled later.
 func (c *comparison) planAbsent(ctx context.Context, order Order) ([]step, error) {
-	if c.suspects() == 0 {
+	if c.sides.suspects() == 0 {
 		return nil, nil
 	}
 	steps, err := c.absentEvents(ctx)
@@ -258,7 +258,7 @@ func (c *comparison) dropArrived(ctx context.Context, steps []step) ([]step, err
 				seqs = append(seqs, s.seq)
 			}
 		}
-		arrived := make(numbers)
+		arrived := make(scan.Numbers)
 		for page := range slices.Chunk(seqs, scan.Page) {
 			rows, err := from.Rows(ctx, page)
 			if err != nil {
@@ -270,11 +270,11 @@ func (c *comparison) dropArrived(ctx context.Context, steps []step) ([]step, err
 			}
 			for i := range rows {
 				if r := records[rows[i].Identity]; r.State != "" && !awaitsRepair(r, upTo) {
-					arrived.add(rows[i].Seq)
+					arrived.Add(rows[i].Seq)
 				}
 			}
 		}
-		steps = slices.DeleteFunc(steps, func(s step) bool { return s.from == from && arrived.has(s.seq) })
+		steps = slices.DeleteFunc(steps, func(s step) bool { return s.from == from && arrived.Has(s.seq) })
 	}
 	return steps, nil
 }
@@ -309,7 +309,7 @@ func (c *comparison) absentEvents(ctx context.Context) (steps []step, err error)
 // have such an event, but it will get this one, so a repair must not overtake it. A decoder could give the
 // broker's copy another id.
 func (c *comparison) comesAnyway(s *side, row *outboxstore.Entry, a fate.Answer) bool {
-	return c.beforeGroup(row, a) && s.waiting.has(row.Seq) && !c.known.Decoder
+	return c.beforeGroup(row, a) && s.waiting.Has(row.Seq) && !c.known.Decoder
 }
 
 // beforeGroup reports whether an event cannot be repaired because it is older than the group.

@@ -34,7 +34,7 @@ type sharedID struct {
 
 // readShared returns such rows by their numbers. Only their payloads are read.
 func (c *comparison) readShared(ctx context.Context, s *side, rows []outboxstore.Entry, records map[scan.Identity]inboxstore.Receipt) (map[int64]*sharedID, error) {
-	twins, err := c.findTwins(ctx, s, rows)
+	twins, err := c.sides.findTwins(ctx, s, c.Topic, rows)
 	if err != nil {
 		return nil, err
 	}
@@ -70,22 +70,19 @@ func (c *comparison) readShared(ctx context.Context, s *side, rows []outboxstore
 	return found, nil
 }
 
-// findTwins returns another outbox for each of the rows whose id it has too. Only outboxes with a common
-// source are asked.
-func (c *comparison) findTwins(ctx context.Context, s *side, rows []outboxstore.Entry) (map[scan.Identity]*side, error) {
+// findTwins returns another outbox for each of the rows whose id it has too.
+func (all sides) findTwins(ctx context.Context, s *side, topic string, rows []outboxstore.Entry) (map[scan.Identity]*side, error) {
+	ids := make([]string, len(rows))
+	for i := range rows {
+		ids[i] = rows[i].ID
+	}
 	twins := make(map[scan.Identity]*side)
-	for _, other := range c.sides {
-		var ids []string
-		for i := range rows {
-			if other != s && slices.Contains(other.Sources[c.Topic], rows[i].Source) {
-				ids = append(ids, rows[i].ID)
-			}
-		}
-		if ids == nil {
+	for _, other := range all {
+		if other == s || len(ids) == 0 {
 			continue
 		}
 		found := make(map[scan.Identity]time.Time)
-		if err := other.Find(ctx, c.Topic, ids, found); err != nil {
+		if err := other.Find(ctx, topic, ids, found); err != nil {
 			return nil, err
 		}
 		for id := range found {

@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
-	"time"
 
 	"github.com/seambus/seambus/internal/db/dialect"
 	"github.com/seambus/seambus/internal/store/inboxstore"
@@ -44,14 +43,19 @@ func survey(ctx context.Context, services []Service, o *Options, r *Report) []*s
 	partial := len(r.Doubts) > 0
 	subs := findSubscriptions(ctx, services, o, r)
 	for _, p := range producers {
-		for topic, span := range p.Spans {
+		for _, topic := range p.Topics {
 			read := false
 			for _, s := range subs {
 				if s.Topic == topic {
 					read, s.producers = true, append(s.producers, p)
 				}
 			}
-			if !read && span.Rows > 0 && selects(o.Topics, topic) && len(o.Groups) == 0 {
+			if read || !selects(o.Topics, topic) || len(o.Groups) > 0 {
+				continue
+			}
+			if has, err := p.HasRows(ctx, topic, o.Since); err != nil {
+				r.Doubts = doubt(r.Doubts, "%s cannot be read: %v", p.name, err)
+			} else if has {
 				r.UnreadTopics = append(r.UnreadTopics, topic)
 			}
 		}
@@ -102,7 +106,7 @@ func findProducers(ctx context.Context, services []Service, o *Options, r *Repor
 				continue
 			}
 			seen[given] = true
-			box, err := outboxstore.OpenReader(ctx, given.DB, given.Prefix, o.Since, o.Until)
+			box, err := outboxstore.OpenReader(ctx, given.DB, given.Prefix, o.Until)
 			switch {
 			case err != nil:
 				r.Doubts = doubt(r.Doubts, "an outbox of %s cannot be read: %v", s.Name, err)
@@ -135,7 +139,7 @@ func findSubscriptions(ctx context.Context, services []Service, o *Options, r *R
 	opened := make(map[*sql.DB]*inboxstore.Reader)
 	for i := range services {
 		s := &services[i]
-		in, err := openInbox(ctx, s, o.Since, opened)
+		in, err := openInbox(ctx, s, opened)
 		for _, name := range s.Subscriptions {
 			sub := &subscription{Subscription: name, service: s, noInbox: err}
 			if named = append(named, sub); err == nil {
@@ -171,12 +175,12 @@ func (s *subscription) same(t *subscription) bool {
 		(s.inbox == t.inbox || s.inbox != nil && t.inbox != nil && s.inbox.Stamp != 0 && s.inbox.Stamp == t.inbox.Stamp)
 }
 
-func openInbox(ctx context.Context, s *Service, since time.Time, opened map[*sql.DB]*inboxstore.Reader) (*inboxstore.Reader, error) {
+func openInbox(ctx context.Context, s *Service, opened map[*sql.DB]*inboxstore.Reader) (*inboxstore.Reader, error) {
 	if s.Inbox == nil {
 		return nil, errors.New(s.Name + " has no inbox, so nothing records what it has handled")
 	}
 	if opened[s.Inbox] == nil {
-		in, err := inboxstore.OpenReader(ctx, s.Inbox, since)
+		in, err := inboxstore.OpenReader(ctx, s.Inbox)
 		if err != nil {
 			return nil, fmt.Errorf("the inbox of %s cannot be read: %w", s.Name, err)
 		}

@@ -210,7 +210,7 @@ SELECT 1000000000000 + i, i, 'shop', 'orders', 'changed', 3, 0, {now}, {now} FRO
 		var progress []string
 		s.Options.Progress = func(_, _ string, done, total int64) { progress = append(progress, fmt.Sprint(done, "/", total)) }
 		s.Want("missing Applied=1 Missing=600 1 2")
-		if got := fmt.Sprint(slices.Compact(progress)); got != "[1/602 513/602 601/602 602/602]" {
+		if got := fmt.Sprint(slices.Compact(progress)); got != "[512/602 601/602 602/602]" {
 			s.Errorf("progress is %s", got)
 		}
 		s.Repair(verify.Order{DryRun: true}, "missing Applied=1 Missing=600 Repaired=600 1 2")

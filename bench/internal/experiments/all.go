@@ -34,6 +34,7 @@ func All() []frame.Experiment {
 		plan(roundTrips(), 1, 1),
 		plan(watchLatency(), 3, 25),
 		plan(backlogSaga(), 5, 50),
+		plan(operatorCommands(), 9, 25),
 		plan(backlogMemory(), 1, 100),
 		plan(ordinaryIdle(), 1, 195), // after all rates, because the server writes its large table for a long time
 		plan(watchIdle(), 1, 18),

@@ -20,6 +20,7 @@ import (
 //	{later $n}  now plus $n microseconds
 //	{ago $n}    now minus $n microseconds
 //	{micros c}  microseconds from 1970 to column c
+//	{time $n}   the time that is $n microseconds after 1970
 //	{until c}   microseconds from now to column c
 //	{none}      the value of an empty time column
 //	{dual}      the table that a SELECT without a table needs before WHERE
@@ -99,13 +100,14 @@ var (
 var words = map[Name]map[string]string{
 	SQLite: {
 		"now": "$0", "later": "$0 + @", "ago": "$0 - @", "micros": "@", "until": "@ - $0", "none": "0",
-		"index": "INDEXED BY @", "in": "IN (SELECT value FROM json_each(@))", "sqlite": "@", "hidden": "@",
+		"index": "INDEXED BY @", "in": "IN (SELECT value FROM json_each(@))", "sqlite": "@", "hidden": "@", "time": "@",
 	},
 	Postgres: {
 		"now":    "clock_timestamp()",
 		"later":  "clock_timestamp() + CAST(@ AS bigint) * interval '1 microsecond'",
 		"ago":    "clock_timestamp() - CAST(@ AS bigint) * interval '1 microsecond'",
 		"micros": "CAST(extract(epoch FROM @) * 1000000 AS bigint)",
+		"time":   "CAST('epoch' AS timestamptz) + CAST(@ AS bigint) * interval '1 microsecond'",
 		"until":  "CAST(extract(epoch FROM @ - clock_timestamp()) * 1000000 AS bigint)",
 		"none":   "NULL", "in": "= ANY ((SELECT CAST(translate(@, '[]', '{}') AS bigint[]))::bigint[])", "postgres": "@", "server": "@",
 		"hidden": "(SELECT CAST(@ AS bigint))",
@@ -117,6 +119,7 @@ var words = map[Name]map[string]string{
 		"later":  "UTC_TIMESTAMP(6) + INTERVAL @ MICROSECOND",
 		"ago":    "UTC_TIMESTAMP(6) - INTERVAL @ MICROSECOND",
 		"micros": "TIMESTAMPDIFF(MICROSECOND, '1970-01-01', @)",
+		"time":   "CAST('1970-01-01' AS DATETIME(6)) + INTERVAL @ MICROSECOND",
 		"until":  "TIMESTAMPDIFF(MICROSECOND, UTC_TIMESTAMP(6), @)",
 		"none":   "NULL", "dual": "FROM DUAL", "index": "FORCE INDEX (@)", "all": "LIMIT 1000000000",
 		// MySQL refuses FOR UPDATE if the query joins JSON_TABLE itself.

@@ -2,8 +2,8 @@ package trail
 
 import "time"
 
-// Scope limits the searches that have no index: for the events of a key, and for those that an event
-// has caused. An index would make each event slower. So these searches read rows, a part at a time.
+// Scope limits the searches for the events that an event has caused. An index would make each event
+// slower. So these searches read rows, a part at a time.
 type Scope struct {
 	// Within ends the searches after this time. [Result.Unread] then says what they have not read.
 	// Each search reads at least a few thousand rows. Zero means no limit.

@@ -73,7 +73,7 @@ func TestSearchSaysWhatItHasNotRead(t *testing.T) {
 	dialecttest.Each(t, func(t *testing.T, d dialecttest.Database) {
 		services := filled(t, d)
 		last := fmt.Sprint(manyRows)
-		ofKey := func(scope Scope) (Result, error) { return ByKey(t.Context(), services, "42", "", scope) }
+		ofKey := func(Scope) (Result, error) { return ByKey(t.Context(), services, "42", "") }
 		ofCause := func(scope Scope) (Result, error) {
 			r, err := ByID(t.Context(), services, "cause", scope)
 			if len(r.Events) == 1 {
@@ -87,10 +87,6 @@ func TestSearchSaysWhatItHasNotRead(t *testing.T) {
 			want   []string
 			unread []string
 		}{
-			"key, in a hurry": {
-				ofKey, hurry, []string{last, "in-" + last},
-				[]string{"outbox: only the rows since ", "inbox: only the rows since "},
-			},
 			"key":                {ofKey, Scope{}, []string{"1", last, "in-1", "in-" + last}, nil},
 			"caused, in a hurry": {ofCause, hurry, []string{"2"}, []string{"outbox: only the rows up to "}},
 			"caused":             {ofCause, Everything, []string{"2", last}, nil},
@@ -116,7 +112,7 @@ func TestSearchSaysWhatItHasNotRead(t *testing.T) {
 // A key may have more events than a page shows. The result has the latest ones, and says so.
 func TestOnlyTheLatestEventsOfAKeyAreFound(t *testing.T) {
 	t.Parallel()
-	r, err := ByKey(t.Context(), filled(t, dialecttest.SQLite(t)), "other", "orders", Scope{})
+	r, err := ByKey(t.Context(), filled(t, dialecttest.SQLite(t)), "other", "orders")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -110,7 +110,6 @@ type search struct {
 
 	services []fleet.Service
 	began    time.Time
-	unread   []string
 	upTo     map[rowsOf]time.Time // see [search.ended]
 	cut      bool
 	events   map[[2]string]*Event
@@ -178,10 +177,10 @@ func ByID(ctx context.Context, services []fleet.Service, id string, scope Scope)
 		}
 	}
 	for o, at := range s.upTo {
-		s.unread = append(s.unread, fmt.Sprintf("%s: only the rows up to %s were searched for caused events", o, at.UTC().Format(time.RFC3339)))
+		r.Unread = append(r.Unread, fmt.Sprintf("%s: only the rows up to %s were searched for caused events", o, at.UTC().Format(time.RFC3339)))
 	}
-	slices.Sort(s.unread)
-	r.Unread, r.Cut = s.unread, s.cut
+	slices.Sort(r.Unread)
+	r.Cut = s.cut
 	return r, nil
 }
 
@@ -196,9 +195,9 @@ func Of(ctx context.Context, services []fleet.Service, ids []string) ([]*Event, 
 }
 
 // ByKey returns the latest events of a partition key, oldest first. If topic is empty, it returns
-// those of all topics. Parked events have an index by key, so ByKey always finds them.
-func ByKey(ctx context.Context, services []fleet.Service, key, topic string, scope Scope) (r Result, err error) {
-	s := newSearch(services, scope)
+// those of all topics.
+func ByKey(ctx context.Context, services []fleet.Service, key, topic string) (r Result, err error) {
+	s := newSearch(services, Scope{})
 	ids, err := s.idsOfKey(ctx, key, topic)
 	if err == nil {
 		err = s.find(ctx, ids...)
@@ -207,7 +206,7 @@ func ByKey(ctx context.Context, services []fleet.Service, key, topic string, sco
 		return r, err
 	}
 	r.Events = slices.DeleteFunc(s.sorted(), func(e *Event) bool { return e.Key != key || topic != "" && e.Topic != topic })
-	r.Unread, r.Cut = s.unread, s.cut
+	r.Cut = s.cut
 	return r, nil
 }
 

@@ -48,14 +48,13 @@ func (s *AuditLog) audits(ctx context.Context, which string, args ...any) ([]Aud
 // non-empty id or key selects the entries of that event or key.
 func (s *AuditLog) Latest(ctx context.Context, id, key string, before int64, limit int) ([]Audit, error) {
 	q := new(dialect.Query)
-	q.Add(` WHERE seq < ?`, before)
-	if id != "" { // written only if necessary, so that the database can use the index
-		q.Add(` AND event_id = ?`, id)
+	order := ` ORDER BY seq DESC`
+	if id == "" {
+		order = whereKey(q, "seambus_audit_key", key)
+	} else {
+		q.Add(` WHERE event_id = ? AND ? IN ('', partition_key)`, id, key)
 	}
-	if key != "" {
-		q.Add(` AND partition_key = ?`, key)
-	}
-	q.Add(` ORDER BY seq DESC LIMIT ?`, limit)
+	q.Add(` AND seq < ?`+order+` LIMIT ?`, before, limit)
 	return s.audits(ctx, q.String(), q.Args...)
 }
 

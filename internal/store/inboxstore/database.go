@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -26,6 +27,11 @@ type database struct {
 
 	db   *sql.DB
 	slow *dbpool.Runner // for statements that may read a whole table
+}
+
+// readOnly returns the database of a part that is not in a [Store]. It can only run queries.
+func readOnly(run *dbpool.Runner, db *sql.DB) *database {
+	return &database{Runner: run, slow: run, db: db}
 }
 
 // execOnce and scanOnce run a text that differs from call to call, and is not kept in memory.
@@ -94,4 +100,23 @@ UNION ALL SELECT grp, @ FROM (SELECT grp, @ FROM # WHERE grp > $1 ORDER BY grp, 
 			return err
 		}
 	}
+}
+
+// ofEachSource returns a function that adds a condition on group and source, which is true for all rows that
+// a table has now. An index that begins with both can then find the ids that follow the condition.
+func (s *database) ofEachSource(ctx context.Context, table string) (add func(*dialect.Query), err error) {
+	var groups, sources []string
+	err = s.eachPair(ctx, table, "source", func(group, source string) error {
+		groups, sources = append(groups, group), append(sources, source)
+		return nil
+	})
+	if groups == nil {
+		return func(q *dialect.Query) { q.Add(`false`) }, err
+	}
+	slices.Sort(sources)
+	groups, sources = slices.Compact(groups), slices.Compact(sources)
+	return func(q *dialect.Query) {
+		q.In(`grp`, groups)
+		q.In(` AND source`, sources)
+	}, err
 }

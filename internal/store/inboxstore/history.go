@@ -3,7 +3,6 @@ package inboxstore
 import (
 	"context"
 	"database/sql"
-	"slices"
 	"strings"
 	"time"
 
@@ -28,42 +27,43 @@ type Handled struct {
 
 const handledColumns = `SELECT seq, grp, source, event_id, topic, partition_key, {micros handled_at}, stale, place FROM seambus_inbox`
 
-// HandledByID returns the records of all groups for some event ids. The index begins with group and
-// source. There are few of these, so HandledByID names them all.
-func (s *History) HandledByID(ctx context.Context, ids []string) (all []Handled, err error) {
-	var groups, sources []string
-	err = s.eachPair(ctx, "seambus_inbox", "source", func(group, source string) error {
-		groups, sources = append(groups, group), append(sources, source)
-		return nil
-	})
-	if err != nil || groups == nil {
+// HandledByID returns the records of all groups for some event ids.
+func (s *History) HandledByID(ctx context.Context, ids []string) ([]Handled, error) {
+	addSources, err := s.ofEachSource(ctx, "seambus_inbox")
+	if err != nil {
 		return nil, err
 	}
-	slices.Sort(sources)
 	q := new(dialect.Query)
 	q.Add(handledColumns + ` WHERE `)
-	q.In(`grp`, slices.Compact(groups))
-	q.Add(` AND `)
-	q.In(`source`, slices.Compact(sources))
-	q.Add(` AND `)
-	q.In(`event_id`, ids)
+	addSources(q)
+	q.In(` AND event_id`, ids)
 	return s.handled(ctx, q.String(), q.Args...)
 }
 
 // LatestHandled returns handled events, newest first, whose sequence is higher than after and not
-// higher than upTo. A non-empty key or topic selects the events of that key or topic. There is no
-// index on these, so LatestHandled reads all rows between the two numbers.
+// higher than upTo. A non-empty key or topic selects the events of that key or topic. No index has
+// the topic, so without a key LatestHandled may read all rows between the two numbers.
 func (s *History) LatestHandled(ctx context.Context, key, topic string, after, upTo int64, limit int) ([]Handled, error) {
 	q := new(dialect.Query)
-	q.Add(handledColumns+` WHERE seq > ? AND seq <= ? AND source <> ?`, after, upTo, endedSource)
-	if key != "" {
-		q.Add(` AND partition_key = ?`, key)
-	}
+	q.Add(handledColumns)
+	order := whereKey(q, "seambus_inbox_key", key)
+	q.Add(` AND seq > ? AND seq <= ? AND source <> ?`, after, upTo, endedSource)
 	if topic != "" {
 		q.Add(` AND topic = ?`, topic)
 	}
-	q.Add(` ORDER BY seq DESC LIMIT ?`, limit)
+	q.Add(order+` LIMIT ?`, limit)
 	return s.handled(ctx, q.String(), q.Args...)
+}
+
+// whereKey begins the conditions of a query for the latest rows of a key, and returns its ORDER BY. The empty
+// key stands for all rows. With =, PostgreSQL drops the key from the order, and may scan the primary key.
+func whereKey(q *dialect.Query, index, key string) (order string) {
+	if key == "" {
+		q.Add(` WHERE true`)
+		return ` ORDER BY seq DESC`
+	}
+	q.Add(` {index `+index+`} WHERE partition_key = {postgres ANY (ARRAY[}?{postgres ])}`, key)
+	return ` ORDER BY partition_key DESC, seq DESC`
 }
 
 func (s *History) handled(ctx context.Context, text string, args ...any) ([]Handled, error) {
@@ -84,11 +84,16 @@ type Attempts struct {
 }
 
 // AttemptsOf returns the attempt counts of the groups that have not finished the events with these
-// ids. It scans the table, which has few rows.
+// ids.
 func (s *History) AttemptsOf(ctx context.Context, ids []string) ([]Attempts, error) {
+	addSources, err := s.ofEachSource(ctx, "seambus_attempts")
+	if err != nil {
+		return nil, err
+	}
 	q := new(dialect.Query)
 	q.Add(`SELECT grp, source, event_id, attempts, {micros began_at}, history FROM seambus_attempts WHERE attempts > 0 AND `)
-	q.In(`event_id`, ids)
+	addSources(q)
+	q.In(` AND event_id`, ids)
 	return dbpool.Collect(ctx, s.slow, s.db, func(rows *sql.Rows) (a Attempts, err error) {
 		var began int64
 		var history string

@@ -58,24 +58,33 @@ func (s *IDs) eraseChecksum(ctx context.Context, tx *sql.Tx, p *Parked) error {
 	return err
 }
 
-const forgotten = `grp = $1 AND ($2 = '' OR partition_key = $2) AND {micros handled_at} >= $3`
+// ofGroupAndKey selects the rows of group $1 and key $2. The empty key stands for all. coalesce hides the
+// group from its indexes.
+func ofGroupAndKey(key string) string {
+	if key == "" {
+		return `grp = $1 AND $2 = ''`
+	}
+	return `coalesce(grp = $1, false) AND partition_key = $2`
+}
+
+const handledSince = ` AND {micros handled_at} >= $3`
 
 // CountHandled counts the events that a group has handled since the given time. An empty key means
 // all keys.
 func (s *IDs) CountHandled(ctx context.Context, tx *sql.Tx, group, key string, since time.Time) (n int64, err error) {
-	err = s.slow.Row(ctx, tx, `SELECT count(*) FROM seambus_inbox WHERE `+forgotten, group, key, dialect.Micros(since)).Scan(&n)
+	err = s.slow.Row(ctx, tx, `SELECT count(*) FROM seambus_inbox WHERE `+ofGroupAndKey(key)+handledSince, group, key, dialect.Micros(since)).Scan(&n)
 	return n, err
 }
 
 // ForgetHandled deletes the records that [IDs.CountHandled] counts, and the versions of the keys
 // of these events. It also deletes their discarded letters, which may be kept for longer than the ids.
 func (s *IDs) ForgetHandled(ctx context.Context, tx *sql.Tx, group, key string, since time.Time) (n int64, err error) {
-	args := []any{group, key, dialect.Micros(since)}
+	forgotten, args := ofGroupAndKey(key)+handledSince, []any{group, key, dialect.Micros(since)}
 	if _, err := s.slow.Exec(ctx, tx, `DELETE FROM seambus_versions WHERE (grp, topic, partition_key) IN (
   SELECT grp, topic, partition_key FROM seambus_inbox WHERE `+forgotten+`) {all}`, args...); err != nil {
 		return 0, err
 	}
-	if _, err := s.slow.Exec(ctx, tx, `DELETE FROM seambus_parked WHERE grp = $1 AND ($2 = '' OR partition_key = $2) AND `+Forget.allowed()+`
+	if _, err := s.slow.Exec(ctx, tx, `DELETE FROM seambus_parked WHERE `+ofGroupAndKey(key)+` AND `+Forget.allowed()+`
   AND (parked_at >= $3 OR seq IN (SELECT place FROM seambus_inbox WHERE place > 0 AND `+forgotten+`)) {all}`, args...); err != nil {
 		return 0, err
 	}

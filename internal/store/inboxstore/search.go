@@ -21,32 +21,38 @@ func OpenSearcher(ctx context.Context, db *sql.DB) (*Searcher, error) {
 	return &Searcher{run: run}, nil
 }
 
-// EachOfKeys calls fn for the parked and handled events of these keys. It also calls fn without an
-// id for each subscription that has other events. It begins with the parked events, because a
-// replay moves them to the other table.
+// EachOfKeys calls fn for the parked, handled and audited events of these keys.
 func (s *Searcher) EachOfKeys(ctx context.Context, keys []string, fn func(scan.Hit)) error {
-	if err := s.run.Keys(ctx, `seambus_parked`, `grp`, keys, fn); err != nil {
-		return err
+	of := func(table string) string {
+		return `SELECT topic, event_id FROM ` + table + ` {index ` + table + `_key} WHERE partition_key`
 	}
-	return s.run.Keys(ctx, `seambus_inbox`, `grp`, keys, fn)
-}
-
-// EachAuditedOfKeys calls fn for the events of these keys that the audit names.
-func (s *Searcher) EachAuditedOfKeys(ctx context.Context, keys []string, fn func(scan.Hit)) error {
-	return s.run.OnlyKeys(ctx, keys, fn, `seambus_audit`)
+	var h scan.Hit
+	return s.run.EachWith(ctx, keys, []any{&h.Topic, &h.ID}, func() { fn(h) }, of(`seambus_parked`), of(`seambus_inbox`), of(`seambus_audit`))
 }
 
 // EachWithReturned calls fn for each event with one of these ids whose handler has returned messages
 // that are not known to be published. Only group, topic, source and id are set.
 func (s *Searcher) EachWithReturned(ctx context.Context, ids []string, fn func(Event)) error {
+	addSources, err := readOnly(s.run.Runner, s.run.DB).ofEachSource(ctx, "seambus_inbox")
+	if err != nil {
+		return err
+	}
 	var e Event
-	return s.run.EachWithID(ctx, `SELECT grp, topic, source, event_id FROM seambus_inbox WHERE returned IS NOT NULL AND `, ids,
-		[]any{&e.Group, &e.Topic, &e.Source, &e.ID}, func() { fn(e) })
+	return s.run.EachAmong(ctx, ids, []any{&e.Group, &e.Topic, &e.Source, &e.ID}, func() { fn(e) }, func(q *dialect.Query, some []string) {
+		q.Add(`SELECT grp, topic, source, event_id FROM seambus_inbox WHERE returned IS NOT NULL AND `)
+		addSources(q)
+		q.In(` AND event_id`, some)
+	})
 }
 
 // EachSecondID calls fn for each letter without a source whose id has the form of a [SecondID].
 func (s *Searcher) EachSecondID(ctx context.Context, fn func(id string)) error {
-	var id string
-	return s.run.Each(ctx, `SELECT event_id FROM seambus_parked WHERE source = '' AND event_id LIKE $1`, []any{"%#" + anyDigest}, []any{&id},
-		func() { fn(id) })
+	return readOnly(s.run.Runner, s.run.DB).eachPair(ctx, "seambus_parked", "source", func(group, source string) error {
+		if source != "" {
+			return nil
+		}
+		var id string
+		return s.run.Each(ctx, `SELECT event_id FROM seambus_parked WHERE grp = $1 AND source = '' AND event_id LIKE $2`,
+			[]any{group, "%#" + anyDigest}, []any{&id}, func() { fn(id) })
+	})
 }

@@ -30,7 +30,7 @@ func (s *Lists) Bound(ctx context.Context, f *Filter) (some bool, _ error) {
 // to the last event of the time range.
 func (s *Lists) inTimeRange(ctx context.Context, columns string, f Filter, after int64, limit int) (*dialect.Query, error) {
 	if f.Only != nil || f.Since.IsZero() {
-		return s.bySequence(columns, &f, after, limit), nil
+		return s.bySequence(ctx, columns, &f, after, limit)
 	}
 	// "+ 0" prevents the planner from scanning the primary key for the first row of that time.
 	q := new(dialect.Query)
@@ -40,11 +40,13 @@ func (s *Lists) inTimeRange(ctx context.Context, columns string, f Filter, after
 		q.Add(` AND parked_at < ?`, dialect.Micros(f.Until))
 	}
 	var first, last int64
-	err := s.slow.Row(ctx, s.db, q.String(), q.Args...).Scan(&first, &last)
+	if err := s.slow.Row(ctx, s.db, q.String(), q.Args...).Scan(&first, &last); err != nil {
+		return nil, err
+	}
 	if f.Last == 0 || f.Last > last {
 		f.Last = last
 	}
-	return s.bySequence(columns, &f, max(after, first-1), limit), err
+	return s.bySequence(ctx, columns, &f, max(after, first-1), limit)
 }
 
 // Brief is what a summary needs of a parked event.

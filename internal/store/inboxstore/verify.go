@@ -18,10 +18,6 @@ type GroupReader struct {
 	tables *scan.Reader
 
 	Topic, Group string
-	// Span has the ids that were not handled before the time given to [OpenReader].
-	Span scan.Span
-	// LastParked is when the latest event was parked that is not discarded, or zero.
-	LastParked time.Time
 	// Facts are the stored settings. Stamp is their Began by the database's clock. Both are zero if the
 	// subscription has stored none.
 	Facts fate.Group
@@ -83,26 +79,36 @@ func (s *GroupReader) setTypes(stored []byte) {
 	}
 }
 
-// OpenReader reads which subscriptions an inbox has. It scans the table of ids once.
-func OpenReader(ctx context.Context, db *sql.DB, since time.Time) (*Reader, error) {
+// OpenReader reads which subscriptions an inbox has. A bus stores the topics of its groups with their
+// settings. For any other group, OpenReader reads all its ids.
+func OpenReader(ctx context.Context, db *sql.DB) (*Reader, error) {
 	in, err := OpenSettings(ctx, db)
 	if err != nil {
 		return nil, err
 	}
-	tables := in.tables
-	var topic, group string
-	var span scan.Span
-	var parked int64
-	return in, tables.Each(ctx, `SELECT topic, grp, coalesce(min(n), 0), coalesce(max(n), 0), count(n), 0
-FROM (SELECT topic, grp, CASE WHEN {micros handled_at} >= $1 THEN seq END AS n FROM seambus_inbox) e GROUP BY topic, grp
-UNION ALL SELECT topic, grp, 0, 0, 0, max(CASE state WHEN 'discarded' THEN 0 ELSE parked_at END) FROM seambus_parked GROUP BY topic, grp`,
-		[]any{tables.Micros(since)}, []any{&topic, &group, &span.First, &span.Last, &span.Rows, &parked}, func() {
-			s := in.Of(topic, group)
-			s.Span = s.Span.With(span)
-			if parked != 0 {
-				s.LastParked = tables.Time(parked)
-			}
-		})
+	named := make(map[string]bool) // the groups whose topics are known
+	for _, s := range in.Subscriptions {
+		if _, seen := named[s.Group]; !seen { // the empty topic is the first
+			named[s.Group] = s.Topic != ""
+		}
+	}
+	tables := readOnly(in.tables.Database())
+	// These come first, because a replay turns a parked event into an id.
+	err = tables.eachWithParked(ctx, func(group, topic string) error {
+		in.Of(topic, group)
+		return nil
+	})
+	if err != nil {
+		return nil, err
+	}
+	return in, tables.eachPair(ctx, "seambus_inbox", "source", func(group, source string) error {
+		if named[group] {
+			return nil
+		}
+		var topic string
+		return in.tables.Each(ctx, `SELECT DISTINCT topic FROM seambus_inbox WHERE grp = $1 AND source = $2`, []any{group, source}, []any{&topic},
+			func() { in.Of(topic, group) })
+	})
 }
 
 // Of returns a subscription, and adds it if it is new.
@@ -273,25 +279,51 @@ type Effect struct {
 	Past bool
 }
 
-// Effects calls fn for each page of the applied events in Span, in order.
-func (s *GroupReader) Effects(ctx context.Context, fn func([]Effect) error) error {
+// ParkedAfter reports whether the group has an event that was parked after a time, and is not discarded.
+func (s *GroupReader) ParkedAfter(ctx context.Context, t time.Time) (found bool, err error) {
+	err = s.tables.One(ctx, `SELECT true FROM seambus_parked`+inLists+` AND grp = $1 AND topic = $2 AND state <> 'discarded' AND parked_at > $3 LIMIT 1`,
+		[]any{s.Group, s.Topic, s.tables.Micros(t)}, &found)
+	return found, err
+}
+
+// Ids are numbered in the order of their times, unless a claim has waited or a clock was set back. So no
+// index has the time. A search goes back until it has passed [scan.Page] ids that are older by disorder.
+const disorder = time.Minute
+
+// Numbers returns the numbers of the group's ids that were not handled before since.
+func (s *GroupReader) Numbers(ctx context.Context, since time.Time) (scan.Numbers, error) {
+	if since.IsZero() {
+		return s.tables.Numbers(ctx, `SELECT seq FROM seambus_inbox {mysql FORCE INDEX (seambus_inbox_event)} WHERE grp = $1 AND topic = $2`, s.Group, s.Topic)
+	}
+	const all = `SELECT seq FROM seambus_inbox {mysql FORCE INDEX (PRIMARY)} WHERE `
+	var before int64
+	err := s.tables.One(ctx, all+`{micros handled_at} < $1 ORDER BY seq DESC LIMIT 1 OFFSET $2`, []any{s.tables.Micros(since.Add(-disorder)), scan.Page}, &before)
+	if err != nil {
+		return nil, err
+	}
+	return s.tables.Numbers(ctx, all+`seq > $4 AND coalesce(grp = $1 AND topic = $2 AND {micros handled_at} >= $3, false) ORDER BY seq`,
+		s.Group, s.Topic, s.tables.Micros(since), before)
+}
+
+// Effects calls fn for each page of the applied events whose ids have these numbers, in order.
+func (s *GroupReader) Effects(ctx context.Context, seqs scan.Numbers, fn func([]Effect) error) error {
 	past, err := s.PastEnd(ctx)
 	if err != nil {
 		return err
 	}
-	return s.tables.Walk(ctx, `seambus_inbox`, s.Span, func(from, to int64) (bool, error) {
+	return seqs.EachPage(func(some dialect.List) error {
 		var page []Effect
 		var e Effect
 		var at, place int64
 		err := s.tables.Each(ctx, `SELECT seq, source, event_id, partition_key, {micros handled_at}, place FROM seambus_inbox
-WHERE seq BETWEEN $1 AND $2 AND coalesce(grp = $3 AND topic = $4, false) AND stale = 0 ORDER BY seq`,
-			[]any{from, to, s.Group, s.Topic}, []any{&e.Seq, &e.Source, &e.ID, &e.Key, &at, &place}, func() {
+WHERE seq {in $1} AND coalesce(grp = $2 AND topic = $3, false) AND stale = 0 ORDER BY seq`,
+			[]any{some, s.Group, s.Topic}, []any{&e.Seq, &e.Source, &e.ID, &e.Key, &at, &place}, func() {
 				e.Handled, e.Past = s.tables.Time(at), place > 0 && place < past
 				page = append(page, e)
 			})
 		if err != nil || page == nil {
-			return false, err
+			return err
 		}
-		return true, fn(page)
+		return fn(page)
 	})
 }

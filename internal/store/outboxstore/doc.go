@@ -49,6 +49,7 @@
 // For operators:
 //
 //	operate.go               [Operations] lists, retries, discards and replays rows
+//	  search.go              chooses the indexes for a list
 //	  records.go             finds rows by id or by cause, for a trace
 //	audit.go                 [AuditLog]
 //	history.go               [History] reads rows for a backfill or a repair

@@ -39,7 +39,22 @@ const (
 // EachOfKeys calls fn for the events of these keys. Like [Eraser.EachWithID] it begins with the
 // scheduled events, because a relay moves them to the other table.
 func (o *Eraser) EachOfKeys(ctx context.Context, keys []string, fn func(scan.Hit)) error {
-	return o.run.OnlyKeys(ctx, keys, fn, `seambus_outbox_scheduled`, `seambus_outbox`)
+	topics, err := topicsOf(ctx, o.run.Runner, o.run.DB, scheduled)
+	if err != nil {
+		return err
+	}
+	const hit = `SELECT topic, event_id`
+	var h scan.Hit
+	dest := []any{&h.Topic, &h.ID}
+	err = o.run.EachAmong(ctx, keys, dest, func() { fn(h) }, func(q *dialect.Query, some []string) {
+		q.In(hit+scheduled+` AND seq + 0 > 0 AND topic`, topics)
+		q.In(` AND partition_key`, some)
+	})
+	if err != nil {
+		return err
+	}
+	return o.run.EachWith(ctx, keys, dest, func() { fn(h) },
+		hit+inOrder+` AND partition_key`, hit+anyBlocked+` AND partition_key`, hit+finishedOfKey+` AND `+keyColumn)
 }
 
 // HasRelay reports whether a relay has a lease, or had one and did not release it.
@@ -72,11 +87,11 @@ func (o *Eraser) EachWithID(ctx context.Context, ids []string, fn func(Found)) e
 	}
 	const names = `SELECT topic, source, event_id, partition_key, type, seq, coalesce({until created_at}, 0), `
 	dest := []any{&f.Topic, &f.Source, &f.ID, &f.Key, &f.Type, &f.Seq, &recorded, &f.State, &f.Erased, &micros}
-	if err := o.run.EachWithID(ctx, names+`'scheduled', false, 0 FROM seambus_outbox_scheduled WHERE seq > 0 AND `, ids, dest, add); err != nil {
+	if err := o.run.EachWith(ctx, ids, dest, add, names+`'scheduled', false, 0 FROM seambus_outbox_scheduled WHERE seq > 0 AND event_id`); err != nil {
 		return err
 	}
-	return o.run.EachWithID(ctx, names+`CASE WHEN `+isErased+` THEN last_error ELSE `+stateName+` END, `+isErased+`,
-  coalesce({until published_at}, 0) FROM seambus_outbox WHERE `, ids, dest, add)
+	return o.run.EachWith(ctx, ids, dest, add, names+`CASE WHEN `+isErased+` THEN last_error ELSE `+stateName+` END, `+isErased+`,
+  coalesce({until published_at}, 0) FROM seambus_outbox WHERE event_id`)
 }
 
 // Unpublished reports whether an event in the state with this name may still be published.
@@ -88,7 +103,7 @@ func Unpublished(state string) bool {
 // order. Reasons stay when the retention deletes a row.
 func (o *Eraser) EachWithReason(ctx context.Context, ids []string, fn func(id string)) error {
 	var id string
-	return o.run.EachWithID(ctx, `SELECT DISTINCT event_id FROM seambus_outbox_audit WHERE `+hasReason+` AND `, ids, []any{&id}, func() { fn(id) })
+	return o.run.EachWith(ctx, ids, []any{&id}, func() { fn(id) }, `SELECT DISTINCT event_id FROM seambus_outbox_audit WHERE `+hasReason+` AND event_id`)
 }
 
 // EraseReasons removes the reasons of earlier orders about an event from the audit.

@@ -18,8 +18,8 @@ func (l Lender) lent() *Store { return l.s }
 // Lent returns the store of an *outbox.Operator.
 func Lent(of interface{ lent() *Store }) *Store { return of.lent() }
 
-// Follow returns a [Reader] for a caller that remembers how far it has read. It scans no table, so the
-// Reader has no Spans and no Sources.
+// Follow returns a [Reader] for a caller that remembers how far it has read. The Reader has no
+// Topics and no Due.
 func Follow(ctx context.Context, of interface{ lent() *Store }) (*Reader, error) {
 	s := of.lent()
 	tables, err := scan.OpenReader(ctx, s.db, dialect.SetOutbox, s.prefix)

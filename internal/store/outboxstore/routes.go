@@ -18,8 +18,8 @@ type Routes struct {
 	In  dialect.Querier
 }
 
-// window is how many rows are searched for a topic. No index has the topics. So a relay notices a
-// skipped step of a change of broker only for the topics of the latest rows.
+// window is how many rows are searched for a topic. A relay notices a skipped
+// step of a change of broker only for the topics of the latest rows.
 const window = 100_000
 
 // Plans returns the stored plans by topic.
@@ -44,9 +44,9 @@ func (s *Leases) Plans(ctx context.Context) (map[string]swap.Plan, error) {
 	return Routes{SQL: s.bounded, In: s.db}.Plans(ctx)
 }
 
-// Has reports whether any row has an event of the topic. It may read the whole table.
+// Has reports whether any row has an event of the topic.
 func (r Routes) Has(ctx context.Context, topic string) (bool, error) {
-	found, err := dbpool.Collect(ctx, r.SQL, r.In, dbpool.Column[int], `SELECT 1 FROM seambus_outbox WHERE topic = $1 LIMIT 1`, topic)
+	found, err := dbpool.Collect(ctx, r.SQL, r.In, dbpool.Column[int], inAllParts(`1`, ` AND topic = $1`, ``)+` LIMIT 1`, topic)
 	return len(found) > 0, err
 }
 

@@ -8,7 +8,7 @@ import (
 // Topics tells which topics an outbox has. It only reads.
 type Topics struct{ *database }
 
-// topicRows is how many of the latest rows [Topics.Latest] reads. No index has the topics.
+// topicRows is how many of the latest rows [Topics.Latest] reads.
 const topicRows = 1000
 
 // Topic describes the latest rows of one topic.
@@ -53,11 +53,11 @@ func (s *Topics) latestNames(ctx context.Context) (names []string, _ error) {
 	return names, err
 }
 
-// HasPublished reports whether the outbox still has a published row of a topic. It may scan the table.
+// HasPublished reports whether the outbox still has a published row of a topic.
 func (s *Topics) HasPublished(ctx context.Context, topic string) (bool, error) {
 	found, err := collect(ctx, s.database, func(rows *sql.Rows) (one int, err error) {
 		err = rows.Scan(&one)
 		return one, err
-	}, `SELECT 1 FROM seambus_outbox WHERE topic = $1 AND state = 3 LIMIT 1`, topic)
+	}, `SELECT 1`+finishedOfTopic+` AND state = 3 AND topic = $1 LIMIT 1`, topic)
 	return len(found) > 0, err
 }

@@ -3,6 +3,7 @@ package outboxstore
 import (
 	"context"
 	"database/sql"
+	"slices"
 	"time"
 
 	"github.com/seambus/seambus/internal/db/dialect"
@@ -14,13 +15,13 @@ import (
 // this process's clock.
 type Reader struct {
 	tables *scan.Reader
+	has    map[[2]string]bool // see [Reader.HasSource]
 
 	// Plans returns the plans for changes of broker. Only [Follow] sets it.
 	Plans swap.ReadPlans
-	// Spans has all topics, each with its rows that were not published before the time given to [OpenReader].
-	Spans map[string]scan.Span
-	// Sources has the sources of each topic.
-	Sources map[string][]string
+	// Topics has the topics of all rows, and Last the highest number of a row, at the time of [OpenReader].
+	Topics []string
+	Last   int64
 	// Due has the scheduled events of each topic that are due, and not yet among the rows.
 	Due map[string][]Due
 	// Retention is how long published rows are kept.
@@ -53,29 +54,32 @@ type Entry struct {
 	Stamp int64
 }
 
-// OpenReader reads what an outbox contains. It scans the table once, because no index has the times.
-// Unless until is zero, it leaves out scheduled events that are due at that time or later.
-func OpenReader(ctx context.Context, db *sql.DB, prefix string, since, until time.Time) (*Reader, error) {
+// OpenReader reads which topics an outbox has. Unless until is zero, it leaves out scheduled events that are
+// due at that time or later.
+func OpenReader(ctx context.Context, db *sql.DB, prefix string, until time.Time) (*Reader, error) {
 	tables, err := scan.OpenReader(ctx, db, dialect.SetOutbox, prefix)
 	if err != nil {
 		return nil, err
 	}
-	o := &Reader{tables: tables, Spans: make(map[string]scan.Span), Sources: make(map[string][]string)}
-	// These come first: a relay may move an event to the rows between the two queries.
+	o := &Reader{tables: tables, has: make(map[[2]string]bool)}
+	// Events move on between the queries, so these follow the way of an event.
 	if err := o.readDue(ctx, until); err != nil {
 		return nil, err
 	}
-	const wanted = `CASE WHEN state < 3 OR {micros published_at} >= $1 THEN seq END`
-	var topic, source string
-	var s scan.Span
-	err = tables.Each(ctx, `SELECT topic, source, coalesce(min(n), 0), coalesce(max(n), 0), count(n)
-FROM (SELECT topic, source, `+wanted+` AS n FROM seambus_outbox) e GROUP BY topic, source`,
-		[]any{tables.Micros(since)}, []any{&topic, &source, &s.First, &s.Last, &s.Rows}, func() {
-			o.Spans[topic], o.Sources[topic] = o.Spans[topic].With(s), append(o.Sources[topic], source)
-		})
+	if err := tables.One(ctx, `SELECT coalesce(max(seq), 0) FROM seambus_outbox`, nil, &o.Last); err != nil {
+		return nil, err
+	}
+	var topic string
+	err = tables.Each(ctx, `SELECT topic`+inOrder+` UNION SELECT topic`+anyBlocked, nil, []any{&topic}, func() { o.Topics = append(o.Topics, topic) })
 	if err != nil {
 		return nil, err
 	}
+	run, _ := tables.Database()
+	others, err := topicsOf(ctx, run, db, finishedSets...)
+	if err != nil {
+		return nil, err
+	}
+	o.Topics = slices.Compact(slices.Sorted(slices.Values(append(o.Topics, others...))))[1:] // the first one is empty
 	return o, o.ReadRetention(ctx)
 }
 
@@ -88,7 +92,8 @@ func (o *Reader) readDue(ctx context.Context, until time.Time) error {
 	var topic string
 	var d Due
 	var since int64
-	return o.tables.Each(ctx, `SELECT topic, type, count(*), min(due_at) FROM seambus_outbox_scheduled WHERE due_at <= $1 GROUP BY topic, type`,
+	return o.tables.Each(ctx, `SELECT topic, type, count(*), min(due_at) FROM seambus_outbox_scheduled {index seambus_outbox_scheduled_due}
+WHERE due_at <= $1 GROUP BY topic, type`,
 		[]any{o.tables.Micros(last)}, []any{&topic, &d.Type, &d.Events, &since}, func() {
 			d.Since = o.tables.Time(since)
 			o.Due[topic] = append(o.Due[topic], d)
@@ -99,7 +104,7 @@ func (o *Reader) readDue(ctx context.Context, until time.Time) error {
 func (o *Reader) ReadRetention(ctx context.Context) error {
 	var created, swept int64
 	err := o.tables.One(ctx, `SELECT (SELECT coalesce(max(retention), $1) FROM seambus_outbox_retentions),
-  (SELECT coalesce({micros max(at)}, 0) FROM seambus_outbox_audit WHERE action = 'sweep'),
+  (SELECT coalesce({micros max(at)}, 0) FROM seambus_outbox_audit WHERE event_id = '' AND action = 'sweep'),
   {micros applied_at} FROM seambus_migrations WHERE set_name = 'outbox' AND version = 1`,
 		[]any{int64(DefaultRetention)}, &o.Retention, &swept, &created)
 	if err != nil {
@@ -121,21 +126,54 @@ func (o *Reader) ReadRetention(ctx context.Context) error {
 	return err
 }
 
-// Walk calls fn for each page of a topic's rows in a span, in order.
-func (o *Reader) Walk(ctx context.Context, topic string, s scan.Span, fn func([]Entry) error) error {
-	return o.tables.Walk(ctx, `seambus_outbox`, s, func(from, to int64) (bool, error) {
-		rows, err := o.rows(ctx, `seq BETWEEN $1 AND $2 AND coalesce(topic = $3, false) ORDER BY seq`, from, to, topic)
-		if err != nil || rows == nil {
-			return false, err
-		}
-		return true, fn(rows)
-	})
+// Numbers returns the numbers of a topic's rows up to last that were not published before since.
+func (o *Reader) Numbers(ctx context.Context, topic string, since time.Time, last int64) (scan.Numbers, error) {
+	text, args := o.numbers(topic, since, last)
+	return o.tables.Numbers(ctx, text, args...)
 }
 
-// Top returns the highest number of a row.
-func (o *Reader) Top(ctx context.Context) (seq int64, err error) {
-	err = o.tables.One(ctx, `SELECT coalesce(max(seq), 0) FROM seambus_outbox`, nil, &seq)
-	return seq, err
+// HasRows reports whether a topic has a row that was not published before since.
+func (o *Reader) HasRows(ctx context.Context, topic string, since time.Time) (bool, error) {
+	text, args := o.numbers(topic, since, o.Last)
+	found, err := o.tables.Numbers(ctx, text+` LIMIT 1`, args...)
+	return len(found) > 0, err
+}
+
+func (o *Reader) numbers(topic string, since time.Time, last int64) (text string, args []any) {
+	const ofTopic = ` AND topic = $1 AND seq + 0 <= $2`
+	if since.IsZero() {
+		return inAllParts(`seq`, ofTopic, ``), []any{topic, last}
+	}
+	return inAllParts(`seq`, ofTopic, ` AND published_at >= {time $3}`), []any{topic, last, o.tables.Micros(since)}
+}
+
+// HasSource reports whether the outbox has a row of a source. An empty topic stands for all. If the answer
+// is false, HasSource has read all rows of the topic. So it remembers its answers.
+func (o *Reader) HasSource(ctx context.Context, topic, source string) (bool, error) {
+	has, known := o.has[[2]string{topic, source}]
+	if known {
+		return has, nil
+	}
+	text, args := `SELECT true FROM seambus_outbox WHERE source = $1`, []any{source}
+	if topic != "" {
+		text, args = inAllParts(`true`, ` AND source = $1 AND topic = $2`, ``), append(args, topic)
+	}
+	if err := o.tables.One(ctx, text+` LIMIT 1`, args, &has); err != nil {
+		return false, err
+	}
+	o.has[[2]string{topic, source}] = has
+	return has, nil
+}
+
+// Walk calls fn for each page of the rows with these numbers, in order.
+func (o *Reader) Walk(ctx context.Context, seqs scan.Numbers, fn func([]Entry) error) error {
+	return seqs.EachPage(func(page dialect.List) error {
+		rows, err := o.Rows(ctx, page)
+		if err != nil || rows == nil {
+			return err
+		}
+		return fn(rows)
+	})
 }
 
 // Rows returns the rows with these numbers, in order.

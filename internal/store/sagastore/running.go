@@ -28,16 +28,12 @@ type Summary struct {
 	DeadlineAt time.Time
 }
 
-// positionDue is the parameter $2 as a time.
-const positionDue = `{sqlite $2}{postgres CAST('epoch' AS timestamptz) + CAST($2 AS bigint) * interval '1 microsecond'}` +
-	`{mysql CAST('1970-01-01' AS DATETIME(6)) + INTERVAL $2 MICROSECOND}`
-
 // Running returns at most limit open instances after a position. They have the order in which they
 // become overdue, so within a saga the oldest is first.
 func (s *Store) Running(ctx context.Context, after Position, limit int) ([]Summary, error) {
 	return dbpool.Collect(ctx, s.run, s.db, scanSummary, `SELECT {micros due_at}, id, saga, {micros created_at}, details
 FROM seambus_sagas {index seambus_sagas_due}
-WHERE status = $1 AND due_at >= `+positionDue+` AND (due_at > `+positionDue+` OR id > $3 OR id = $3 AND saga > $4)
+WHERE status = $1 AND due_at >= {time $2} AND (due_at > {time $2} OR id > $3 OR id = $3 AND saga > $4)
 ORDER BY due_at, id, saga LIMIT $5`, string(Open), after.Due, after.ID, after.Saga, limit)
 }
 

@@ -4,6 +4,9 @@ import (
 	"context"
 	"database/sql"
 	"encoding/json"
+	"maps"
+	"math/bits"
+	"slices"
 	"time"
 
 	"github.com/seambus/seambus/internal/db/dbpool"
@@ -25,15 +28,41 @@ type Identity struct{ Source, ID string }
 // Span is a part of a table: the numbers of its first and last row, and how many rows in it matter.
 type Span struct{ First, Last, Rows int64 }
 
-// With returns the smallest span that contains s and t.
-func (s Span) With(t Span) Span {
-	switch {
-	case t.Rows == 0:
-		return s
-	case s.Rows == 0:
-		return t
+// Numbers is a set of the numbers of rows. Neighbours share an entry, so a million take less than 1 MiB.
+type Numbers map[int64]uint64
+
+// Add adds n to the set.
+func (s Numbers) Add(n int64) { s[n>>6] |= 1 << (n & 63) }
+
+// Has reports whether the set has n. Zero is not the number of a row.
+func (s Numbers) Has(n int64) bool { return n != 0 && s[n>>6]&(1<<(n&63)) != 0 }
+
+// Len returns the size of the set.
+func (s Numbers) Len() (n int64) {
+	for _, set := range s {
+		n += int64(bits.OnesCount64(set))
 	}
-	return Span{min(s.First, t.First), max(s.Last, t.Last), s.Rows + t.Rows}
+	return n
+}
+
+// EachPage calls fn for each [Page] of the numbers, in order. fn must not keep its argument.
+func (s Numbers) EachPage(fn func(dialect.List) error) error {
+	var page dialect.List
+	for _, high := range slices.Sorted(maps.Keys(s)) {
+		for set := s[high]; set != 0; set &= set - 1 {
+			if len(page) == Page {
+				if err := fn(page); err != nil {
+					return err
+				}
+				page = page[:0]
+			}
+			page = append(page, high<<6|int64(bits.TrailingZeros64(set)))
+		}
+	}
+	if page == nil {
+		return nil
+	}
+	return fn(page)
 }
 
 // Reader runs the queries of a comparison. It cannot write. It converts times to this process's
@@ -93,21 +122,15 @@ func (r *Reader) One(ctx context.Context, text string, args []any, dest ...any) 
 	return r.Each(ctx, text, args, dest, func() {})
 }
 
-// Walk calls read for each page of numbers in a span of a table. A page is a range and not a LIMIT, so
-// its cost does not depend on the planner's statistics. No statement keeps a snapshot for long.
-func (r *Reader) Walk(ctx context.Context, table string, s Span, read func(from, to int64) (found bool, err error)) error {
-	for from := s.First; from != 0 && from <= s.Last; {
-		to := min(from+Page-1, s.Last)
-		found, err := read(from, to)
-		if from = to + 1; err == nil && !found { // the numbers may have a large gap
-			err = r.One(ctx, `SELECT coalesce(min(seq), 0) FROM `+table+` WHERE seq > $1`, []any{to}, &from)
-		}
-		if err != nil {
-			return err
-		}
-	}
-	return nil
+// Numbers returns the result of a query for the numbers of rows.
+func (r *Reader) Numbers(ctx context.Context, text string, args ...any) (Numbers, error) {
+	all := make(Numbers)
+	var n int64
+	return all, r.Each(ctx, text, args, []any{&n}, func() { all.Add(n) })
 }
+
+// Database returns the database, and a runner for it that limits each statement.
+func (r *Reader) Database() (*dbpool.Runner, *sql.DB) { return r.run.Within(patience), r.db }
 
 // LookUp adds a query for the rows whose column has one of the values. text ends with a condition.
 func (r *Reader) LookUp(q *dialect.Query, column string, values []string, text string, args ...any) {

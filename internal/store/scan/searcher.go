@@ -11,8 +11,8 @@ import (
 
 const (
 	// SearchPage is the number of rows of a table that one statement of a search reads.
-	SearchPage = 5000
-	idsAtOnce  = 128
+	SearchPage   = 5000
+	valuesAtOnce = 128
 )
 
 // Searcher runs the statements of an erasure on one set of tables.
@@ -33,7 +33,7 @@ func OpenSearcher(ctx context.Context, db *sql.DB, set, prefix string) (*Searche
 
 // Each scans each row of a query into dest, and calls fn.
 func (s *Searcher) Each(ctx context.Context, text string, args, dest []any, fn func()) error {
-	return s.Rows(ctx, s.DB, func(rows *sql.Rows) error {
+	return s.Within(patience).Rows(ctx, s.DB, func(rows *sql.Rows) error {
 		err := rows.Scan(dest...)
 		if err == nil {
 			fn()
@@ -42,12 +42,24 @@ func (s *Searcher) Each(ctx context.Context, text string, args, dest []any, fn f
 	}, text, args...)
 }
 
-// EachWithID is like Each, for the rows of some events. text ends before a condition.
-func (s *Searcher) EachWithID(ctx context.Context, text string, ids []string, dest []any, fn func()) error {
-	for some := range slices.Chunk(ids, idsAtOnce) {
+// EachWith is like Each, for the rows in which a column has one of the values. Each text is a query that
+// ends with that column. One statement runs all of them, so it finds a row that moves from one to another.
+func (s *Searcher) EachWith(ctx context.Context, values []string, dest []any, fn func(), texts ...string) error {
+	return s.EachAmong(ctx, values, dest, fn, func(q *dialect.Query, some []string) {
+		for i, text := range texts {
+			if i > 0 {
+				q.Add(` UNION ALL `)
+			}
+			q.In(text, some)
+		}
+	})
+}
+
+// EachAmong is like EachWith, for a query that write makes for some of the values.
+func (s *Searcher) EachAmong(ctx context.Context, values []string, dest []any, fn func(), write func(q *dialect.Query, some []string)) error {
+	for some := range slices.Chunk(values, valuesAtOnce) {
 		q := new(dialect.Query)
-		q.Add(text)
-		q.In(`event_id`, some)
+		write(q, some)
 		if err := s.Each(ctx, q.String(), q.Args, dest, fn); err != nil {
 			return err
 		}
@@ -55,47 +67,5 @@ func (s *Searcher) EachWithID(ctx context.Context, text string, ids []string, de
 	return nil
 }
 
-// Hit is what [Searcher.Keys] has found.
-type Hit struct {
-	Topic, Group string
-	ID           string // empty for the rows of other keys
-}
-
-// Keys calls fn for each event of a table that has one of the keys. It also calls fn for each topic
-// and each value of the expression group. No index has the key, so Keys reads the whole table. It
-// does so in pages, because a long statement would keep the database from cleaning up.
-func (s *Searcher) Keys(ctx context.Context, table, group string, keys []string, fn func(Hit)) error {
-	q := &dialect.Query{Args: make([]any, 2)}
-	q.Add(`SELECT DISTINCT topic, ` + group + `, CASE WHEN 1 = 0`)
-	if len(keys) > 0 {
-		q.Add(` OR `)
-		q.In(`partition_key`, keys)
-	}
-	q.Add(` THEN event_id ELSE '' END FROM ` + table + ` {mysql FORCE INDEX (PRIMARY)} WHERE seq >= $1 AND seq < $2`)
-	var last, from int64
-	err := s.Row(ctx, s.DB, `SELECT coalesce(max(seq), 0) FROM `+table).Scan(&last)
-	for next := int64(1); err == nil && next <= last; next = from + SearchPage {
-		// The numbers may have large gaps.
-		if err = s.Row(ctx, s.DB, `SELECT coalesce(min(seq), $2) FROM `+table+` WHERE seq >= $1`, next, last).Scan(&from); err != nil {
-			break
-		}
-		var h Hit
-		q.Args[0] = from
-		q.Args[1] = from + SearchPage
-		err = s.Each(ctx, q.String(), q.Args, []any{&h.Topic, &h.Group, &h.ID}, func() { fn(h) })
-	}
-	return err
-}
-
-// OnlyKeys is like Keys, for tables that name no groups. Without keys it reads nothing.
-func (s *Searcher) OnlyKeys(ctx context.Context, keys []string, fn func(Hit), tables ...string) error {
-	if len(keys) == 0 {
-		return nil
-	}
-	for _, table := range tables {
-		if err := s.Keys(ctx, table, `''`, keys, fn); err != nil {
-			return err
-		}
-	}
-	return nil
-}
+// Hit is an event of a key.
+type Hit struct{ Topic, ID string }

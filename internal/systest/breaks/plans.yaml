@@ -45,3 +45,24 @@
   package: inbox
   test: TestListsOfABusyKeyDoNotReadOtherKeys/postgres
   level: all
+
+- promise: A list of a group's dead letters does not read those of other groups.
+  file: internal/store/inboxstore/listgroups.go
+  old: 'if len(parts) > mostParts {'
+  new: 'if len(parts) > 0 {'
+  package: internal/systest/growth
+  test: TestWorkForOneEventKeyOrPageDoesNotGrowWithTheTables/sqlite
+
+- promise: A comparison of a short time finds a plain router that has only old ids.
+  file: internal/store/inboxstore/verify.go
+  old: 'named[s.Group] = s.Topic != ""'
+  new: 'named[s.Group] = true'
+  package: internal/systest/growth
+  test: TestComparisonOfAShortTimeFindsAStoppedRouterAndAnOrphan/sqlite
+
+- promise: A list of the outbox finds the rows that are not published yet.
+  file: internal/store/outboxstore/search.go
+  old: '[]string{inOrder, anyBlocked, last}'
+  new: '[]string{anyBlocked, last}'
+  package: internal/store/outboxstore
+  test: TestListsFindTheSameRowsAsAScan/sqlite

@@ -28,8 +28,8 @@
 
 - promise: On SQS verify goes on waiting for a group while its events arrive.
   file: verify/broker.go
-  old: if c.suspects() < before {
-  new: if c.suspects() > before {
+  old: if c.sides.suspects() < before {
+  new: if c.sides.suspects() > before {
   package: verify
   test: TestASlowGroupOnAnOpaqueBrokerIsAwaitedBesideAStoppedOne
 

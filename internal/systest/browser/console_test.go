@@ -161,20 +161,16 @@ func TestBrowserCopiesATest(t *testing.T) {
 	b.quiet()
 }
 
-// An operator looks for an old key, and then searches all events.
+// An operator looks for an old key, and then searches all events for those that its event has caused.
 func TestBrowserSearchesAllEventsOfAKey(t *testing.T) {
 	for name, width := range someScreens() {
 		t.Run(name, func(t *testing.T) {
 			s := consoletest.NewHurried(t).Serve()
 			b := openConsole(t, width)
 			b.run(chromedp.Navigate(s.URL), chromedp.SendKeys(`#q`, "old"), chromedp.Click(`.search button`))
-			b.is("the search says what it has not read", `document.getElementById("unsearched").innerText.includes("only the rows since")`)
-			b.run(chromedp.Click(`main a[href*="all=1"]`))
 			b.is("the search finds the key", `document.querySelector(".found a").textContent === "e1"`)
 			b.run(chromedp.Click(`.found a[href^=key]`))
-			b.is("the page says that it has not searched all", `document.body.innerText.includes("No event of this key was found so far")`)
 			b.is("nothing is wider than the screen", `document.documentElement.scrollWidth <= innerWidth`)
-			b.run(chromedp.Click(`main a[href*="all=1"]`))
 			b.is("the event is there", `document.querySelector(".event h2 a").textContent === "e1"`)
 			b.run(chromedp.Click(`.event h2 a`))
 			b.is("the page offers to search for what the event caused", `document.querySelector('main a[href="event?id=e1&all=1"]')`)

@@ -16,7 +16,7 @@ func (w *world) trace() {
 			continue
 		}
 		traced[x.Key] = true
-		r, err := trail.ByKey(w.quiet, services, x.Key, "", trail.Everything)
+		r, err := trail.ByKey(w.quiet, services, x.Key, "")
 		w.ok("trace", err)
 		for _, e := range r.Events {
 			for _, a := range e.Answers {
