@@ -117,6 +117,9 @@ type commits struct {
 	calls    int        // of Committed since began
 	older    store.Mask // of the transactions that were expected before began
 	pace     pace       // of the hints
+
+	crowdedUntil time.Time // until then each hint waits for crowdedDelay; see [pace.count]
+	crowdedDelay time.Duration
 }
 
 // isKey reports whether a map takes tx. It may have any type of the program.
@@ -216,7 +219,18 @@ const (
 func (c *commits) delay(now time.Time) time.Duration {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return c.pace.within(hintPause, now, 1, store.Ranges).Sub(now)
+	delay := c.pace.within(hintPause, now, 1, store.Ranges).Sub(now)
+	if now.Before(c.crowdedUntil) {
+		return max(delay, c.crowdedDelay)
+	}
+	return delay
+}
+
+// delayUntil delays all hints while the outbox is crowded.
+func (c *commits) delayUntil(until time.Time, delay time.Duration) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.crowdedUntil, c.crowdedDelay = until, delay
 }
 
 // announceRelease wakes the other relays, so that they take the ranges that this one has released.

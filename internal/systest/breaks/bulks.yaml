@@ -1,0 +1,41 @@
+- promise: A bulk of RecordAt looks for its ids with a few statements.
+  file: internal/store/outboxstore/schedule.go
+  old: 'len(some) > 1 {'
+  new: 'len(some) < 0 {'
+  package: outbox
+  test: TestBulkNeedsAFewStatements
+
+- promise: A bulk of RecordAt names the event whose id is used.
+  file: internal/store/outboxstore/schedule.go
+  old: 'append(places, from+i)'
+  new: 'append(places, i)'
+  package: outbox
+  test: TestBulkOfRecordAtFindsEachKnownID
+
+- promise: A bulk on PostgreSQL has an argument for each column, and not for each value.
+  file: internal/store/outboxstore/insert.go
+  old: 'len(rows) > insertKnown {'
+  new: 'len(rows) > insertRows {'
+  package: outbox
+  test: TestBulkOnPostgresWritesTheSameRowsWithFourteenArgumentsAtMost
+
+- promise: Many relays keep their short pauses at 300 events a second.
+  file: outbox/internal/relay/pace.go
+  old: 'crowdedEventTime = 2 *'
+  new: 'crowdedEventTime = 4 *'
+  package: outbox/internal/relay
+  test: TestManyRelaysReadAndHintLessOftenAbove500EventsASecond
+
+- promise: On SQLite a statement keeps its connection until it has its result.
+  file: internal/db/dbpool/runner.go
+  old: 'alone && !r.Shared()'
+  new: 'alone && r.Shared()'
+  package: internal/db/dbpool
+  test: TestExecOnSQLiteKeepsItsConnectionUntilItHasTheResult
+
+- promise: On SQLite the partitions of one read share a compiled query.
+  file: transport/sqllog/read.go
+  old: 'q = oneQuery{c, stmt}'
+  new: '_ = oneQuery{c, stmt}'
+  package: transport/sqllog
+  test: TestOnSQLitePartitionsShareACompiledQuery
