@@ -79,7 +79,7 @@ func openApp(ctx context.Context, d *stand.Database, transport string) (*seambus
 		return nil, err
 	}
 	defer func() { _ = os.Remove(file.Name()) }()
-	_, err = fmt.Fprintf(file, serviceFile, transport, d.DSN)
+	_, err = fmt.Fprintf(file, serviceFile, transport, d.URL())
 	if err := errors.Join(err, file.Close()); err != nil {
 		return nil, err
 	}

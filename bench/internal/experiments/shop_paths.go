@@ -31,6 +31,7 @@ type viaSeambus struct {
 	each    bool          // HandleBatch with Each instead of Handle
 	writes  bool          // Send and Writes instead of InTx and Handle
 	send    bool          // Send instead of InTx
+	shared  bool          // WithSharedTransactions
 	call    bool          // Call instead of Handle
 	workers int           // the concurrency of a subscription; default that of the bus
 	late    bool          // the process subscribes only when it resumes after a pause
@@ -57,7 +58,11 @@ func (v viaSeambus) on(ctx context.Context, s *shop, connect func(*sql.DB) (tran
 		return path{}, err
 	}
 	p := &process{viaSeambus: v, shop: s, db: db, broker: broker, consumes: consumes}
-	if p.box, p.in, err = newBoxes(db, broker); err == nil {
+	var opts []outbox.Option
+	if v.shared {
+		opts = append(opts, outbox.WithSharedTransactions())
+	}
+	if p.box, p.in, err = newBoxes(db, broker, opts...); err == nil {
 		err = p.resume(ctx)
 	}
 	if err != nil {
@@ -175,8 +180,8 @@ func (p *process) fill(ctx context.Context, events []placed) error {
 	return relay.Stop()
 }
 
-func newBoxes(db *sql.DB, broker transport.Transport) (*outbox.Outbox, *inbox.Inbox, error) {
-	box, boxErr := outbox.New(db, broker, outbox.WithMigrate())
+func newBoxes(db *sql.DB, broker transport.Transport, opts ...outbox.Option) (*outbox.Outbox, *inbox.Inbox, error) {
+	box, boxErr := outbox.New(db, broker, append(opts, outbox.WithMigrate())...)
 	in, err := inbox.New(db, inbox.WithMigrate())
 	return box, in, errors.Join(boxErr, err)
 }

@@ -11,6 +11,7 @@ func ordinaryTargets() []target {
 		{text: "The same with 10 replicas", figure: figures["trips.10"], most: 17},
 		{text: "Processor time for an event with 10 replicas, relative to v0.7.0", figure: figures["cpu.10/base"], most: 0.65},
 		{text: "Median time from commit to handler with 10 replicas, relative to River", figure: figures["delay.10/river"], most: 0.6},
+		{text: "Highest rate of `Handle` with 10 replicas, relative to River", figure: rate("ten-replicas", ours).over(river), least: 0.7},
 		{text: "Rate of a handler of 20 ms beside 7 idle subscriptions, relative to its rate alone", figure: figures["beside 7"], least: 0.85},
 		{text: "The same beside 99", figure: figures["beside 99"], least: 0.85},
 		{text: "Connections of 3 idle replicas with 20 subscriptions, mean of a minute", figure: figures["idle.connections"], most: 15},
@@ -59,6 +60,13 @@ func distantTargets() []target {
 // otherTargets returns the targets of other brokers, databases and workloads.
 func otherTargets() []target {
 	return []target{
+		{text: "A bulk of 20,000 with `Record`, relative to River's `InsertManyFast`", figure: rate("bulk", "Record").over(river), least: 0.8},
+		{text: "A bulk of `RecordAt`, relative to `Record`", figure: rate("bulk", "RecordAt").over("Record"), least: 0.8},
+		{
+			text: "Whole path on SQLite, relative to two plain transactions", figure: rate("wholepath-sqlite", ours).over("plain"), least: 0.6,
+			cause: "the transactions of producer and handler alone take twice as long as the plain ones, because they write more indexes " +
+				"and decode the event; relay and log add a third",
+		},
 		{text: "Round trips for an event on MariaDB", figure: figures["mariadb.trips"], most: 9},
 		{text: "Blocks that an idle relay reads beside an old snapshot, relative to none", figure: figures["snapshot.old/none"], most: 1.5},
 		{text: "Whole path through Kafka, 2 ms handler, `Send` and `Writes` relative to Watermill", figure: figures["kafka.writes/watermill"]},

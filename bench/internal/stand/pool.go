@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net"
 	"net/url"
+	"path/filepath"
 
 	"github.com/go-sql-driver/mysql"
 	"github.com/jackc/pgx/v5/pgxpool"
@@ -16,10 +17,18 @@ import (
 	"github.com/seambus/seambus/transport/memory"
 )
 
+// URL returns the address of PostgreSQL or SQLite for a configuration file.
+func (d *Database) URL() string {
+	if d.Service == SQLite {
+		return "sqlite://" + filepath.Join(d.dir, "x.db")
+	}
+	return d.DSN
+}
+
 // OpenAsService returns a pool of this size, as a service gets it from its configuration file: on
 // PostgreSQL with pgxdb.WithPools. Close closes it.
 func (d *Database) OpenAsService(ctx context.Context, connections int) (*sql.DB, error) {
-	address := d.DSN
+	address := d.URL()
 	if d.Service == frame.MariaDB {
 		server, err := mysql.ParseDSN(d.DSN)
 		if err != nil {
