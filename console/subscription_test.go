@@ -53,11 +53,11 @@ func TestOnlyASubscriptionOfTheServiceCanBePaused(t *testing.T) {
 		return url.Values{"action": {action}, "group": {group}, "topic": {topic}, "why": {"test"}}
 	}
 	const nearest = "did you mean &#34;shipping&#34;?"
-	page := s.get(http.StatusOK, "subscription?group=shiping&topic=orders")
+	page := s.get(http.StatusOK, "subscription?group=shippig&topic=orders")
 	if s.has(page, nearest); strings.Contains(page, "<button>Pause") {
 		t.Error("the page offers to pause an unknown group")
 	}
-	s.has(s.do(http.StatusNotFound, http.MethodPost, "pause", order("pause", "shiping", "orders")), nearest, "--force")
+	s.has(s.do(http.StatusNotFound, http.MethodPost, "pause", order("pause", "shippig", "orders")), nearest, "--force")
 	s.has(s.do(http.StatusNotFound, http.MethodPost, "pause", order("pause", "shipping", "order")), "choose from: orders")
 	if p := s.Pause(); p != nil {
 		t.Fatalf("paused: %+v", p)

@@ -38,7 +38,7 @@ func TestPauseAndResumeARunningService(t *testing.T) {
 	}
 
 	wantText(t, i.command(exitNoRow, words("inbox pause --group shippers --topic orders --by ann --why x")...), `knows no group "shippers"`)
-	wantText(t, i.command(exitNoRow, words("inbox pause --group shiping --by ann --why x")...), `did you mean "shipping"?`)
+	wantText(t, i.command(exitNoRow, words("inbox pause --group shippig --by ann --why x")...), `did you mean "shipping"?`)
 	wantText(t, i.command(exitNoRow, words("inbox pause --group shipping --topic order --by ann --why x")...), "choose from: orders;")
 	wantText(t, i.command(exitUsage, words("inbox pause --group shippers --force --by ann --why x")...), "--force needs --topic")
 	wantText(t, i.command(exitOK, words("inbox pause --group shippers --topic orders --force --by ann --why x")...), "orders/shippers is paused")
