@@ -3,7 +3,9 @@ package sqllog_test
 import (
 	"context"
 	"database/sql/driver"
+	"errors"
 	"fmt"
+	"log/slog"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -171,7 +173,7 @@ func TestWorkersThatWaitForAConnectionGetNoEventsBeyondTheBudget(t *testing.T) {
 		handler     bus.SubscribeOption
 		least, most int64
 	}{
-		"Handle": {bus.On(hang), partitions, 2 * partitions},
+		"Handle": {bus.On(hang), 8, 16},
 		"Call":   {bus.Call(first, func(context.Context, document, bool) error { return nil }), concurrency, 2 * concurrency},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -205,6 +207,46 @@ func TestWorkersThatWaitForAConnectionGetNoEventsBeyondTheBudget(t *testing.T) {
 					t.Errorf("the process has read %d events, want %d to %d", n, c.least, c.most)
 				}
 			})
+		})
+	}
+}
+
+// The process holds only a few events, because SQLite lets one handler run at a time.
+func TestGoodEventIsReadBehindFailingOnesThatFillTheBudget(t *testing.T) {
+	testlevel.Long(t)
+	t.Parallel()
+	for _, partitions := range []int{1, 16} {
+		synctest.Test(t, func(t *testing.T) {
+			db, inboxDB := dialecttest.SQLite(t).Migrated(t, dialect.SetLog), dialecttest.SQLite(t).Open(t)
+			db.SetMaxOpenConns(1)
+			inboxDB.SetMaxOpenConns(1)
+			tr, err := sqllog.New(t.Context(), db, sqllog.WithPartitions(partitions))
+			check(t, err)
+			t.Cleanup(func() { check(t, tr.Close()) })
+			in, err := inbox.New(inboxDB, inbox.WithMigrate())
+			check(t, err)
+			b, err := bus.New(tr, bus.WithInbox(in), bus.WithReadAhead(1), bus.WithLogger(slog.New(slog.DiscardHandler)))
+			check(t, err)
+			for i := range 200 {
+				check(t, b.Publish(t.Context(), documents, document{fmt.Sprint(i), "bad"}))
+			}
+			check(t, b.Publish(t.Context(), documents, document{"last", "good"}))
+			var calls atomic.Int64
+			good, began := make(chan struct{}), time.Now()
+			bus.Handle(b, documents, "index", func(_ context.Context, e document) error {
+				if calls.Add(1); e.Text == "bad" {
+					return errors.New("the archive refuses it")
+				}
+				close(good)
+				return nil
+			})
+			runUntilEnd(t.Context(), t, b.Run)
+			select {
+			case <-good:
+				t.Logf("%d partitions: after %v and %d calls", partitions, time.Since(began), calls.Load())
+			case <-time.After(time.Minute):
+				t.Errorf("%d partitions: the good event was not handled after %d calls", partitions, calls.Load())
+			}
 		})
 	}
 }
