@@ -40,7 +40,7 @@ func (o *options) needs(service string) bool {
 func (o *options) services(ctx context.Context, log *slog.Logger) (missing map[string]string, stop func()) {
 	missing = make(map[string]string)
 	var started []string
-	for _, service := range []string{frame.Postgres, frame.MariaDB, frame.Kafka} {
+	for _, service := range []string{frame.Postgres, frame.MariaDB, frame.Kafka, frame.NATS, frame.RabbitMQ} {
 		if !o.needs(service) {
 			continue
 		}

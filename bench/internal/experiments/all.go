@@ -39,6 +39,9 @@ func All() []frame.Experiment {
 		plan(backlogSaga(), 5, 50),
 		plan(operatorCommands(), 9, 25),
 		plan(backlogMemory(), 1, 100),
+		plan(largeBacklog(), 1, 40),
+		plan(largePath(), 3, 25),
+		plan(bareClients(), 3, 25),
 		plan(ordinaryIdle(), 1, 195), // after all rates, because the server writes its large table for a long time
 		plan(watchIdle(), 1, 18),
 		plan(oldSnapshot(), 1, 18),

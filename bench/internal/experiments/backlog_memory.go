@@ -1,6 +1,7 @@
 package experiments
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -57,7 +58,9 @@ func backlogMemory() frame.Experiment {
 type waiting struct {
 	name                  string
 	events, bytes, groups int
+	topics                int           // default 1
 	length                time.Duration // of the measurement
+	work                  time.Duration // of a handler; default readerWork
 }
 
 // side measures the reader that prepare returns.
@@ -67,7 +70,7 @@ func (w waiting) side(name string, prepare func(context.Context, *stand.Database
 		if err != nil {
 			return nil, err
 		}
-		r.Groups = w.groups
+		r.Groups, r.Topics, r.Work = w.groups, w.topics, w.work
 		all, err := startReplicas(ctx, replicaPlan{Reader: &r, DSN: d.DSN}, 1)
 		defer func() { err = errors.Join(err, all.stop()) }()
 		if err != nil {
@@ -110,12 +113,14 @@ func (w waiting) fill(add func([]placed) error) error {
 // publish fills a transport, as a producer without handlers.
 func (w waiting) publish(ctx context.Context, d *stand.Database, transport string) error {
 	return publishWith(ctx, d, transport, func(app *seambus.App) error {
+		names, calls := topicNames(w.topics), 0
 		return w.fill(func(some []placed) error {
+			calls++
 			events := make([]event.Event, len(some))
 			for i, e := range some {
 				events[i] = e
 			}
-			return app.Bus().Publish(ctx, ordersTopic, events...)
+			return app.Bus().Publish(ctx, event.NewTopic(names[calls%len(names)], placed{}), events...)
 		})
 	})
 }
@@ -162,19 +167,21 @@ func (w waiting) onKafka(fake bool) frame.Case {
 
 // reader is the measured process. It uses River, Watermill or a transport of Seambus.
 type reader struct {
-	River     bool     `json:"river"`
-	Watermill []string `json:"watermill"` // the brokers
-	Topic     string   `json:"topic"`     // for Watermill
-	Transport string   `json:"transport"`
-	Group     string   `json:"group"` // ends the names of the groups
-	Groups    int      `json:"groups"`
+	River     bool          `json:"river"`
+	Watermill []string      `json:"watermill"` // the brokers
+	Topic     string        `json:"topic"`     // for Watermill
+	Transport string        `json:"transport"`
+	Group     string        `json:"group"` // ends the names of the groups
+	Groups    int           `json:"groups"`
+	Topics    int           `json:"topics"`
+	Work      time.Duration `json:"work"`
 }
 
 // start gives called a different number for each event and group.
 func (r reader) start(ctx context.Context, d *stand.Database, called func(n int)) (path, error) {
 	handle := func(e placed) {
 		called(e.N*r.Groups + e.Group)
-		time.Sleep(readerWork)
+		time.Sleep(cmp.Or(r.Work, readerWork))
 	}
 	switch {
 	case r.River:
@@ -191,10 +198,12 @@ func (r reader) start(ctx context.Context, d *stand.Database, called func(n int)
 		return path{}, err
 	}
 	for g := range r.Groups {
-		bus.Handle(app.Bus(), ordersTopic, fmt.Sprint("billing", g, r.Group), func(_ context.Context, e placed) error {
-			handle(e.of(g))
-			return nil
-		})
+		for _, name := range topicNames(r.Topics) {
+			bus.Handle(app.Bus(), event.NewTopic(name, placed{}), fmt.Sprint("billing", g, r.Group), func(_ context.Context, e placed) error {
+				handle(e.of(g))
+				return nil
+			})
+		}
 	}
 	running := stand.Start(ctx, app.Run)
 	return path{stop: running.Stop}, running.Await(app.Bus().Ready())

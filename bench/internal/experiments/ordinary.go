@@ -17,6 +17,8 @@ import (
 	"github.com/seambus/seambus/config/pgxdb"
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/transport/kafka"
+	"github.com/seambus/seambus/transport/nats"
+	"github.com/seambus/seambus/transport/rabbitmq"
 	"github.com/seambus/seambus/transport/sqllog"
 )
 
@@ -74,17 +76,23 @@ func (v service) start(ctx context.Context, s *shop) (path, error) {
 
 // openApp opens Seambus as the guide recommends.
 func openApp(ctx context.Context, d *stand.Database, transport string) (*seambus.App, error) {
+	pools := pgxdb.WithPools(func(c *pgxpool.Config) { d.UseLink(c.ConnConfig) })
+	return openFile(ctx, fmt.Sprintf(serviceFile, transport, d.URL()), pools)
+}
+
+// openFile opens Seambus with a configuration file that has this text.
+func openFile(ctx context.Context, text string, opts ...config.Option) (*seambus.App, error) {
 	file, err := os.CreateTemp("", "seambus-*.yaml")
 	if err != nil {
 		return nil, err
 	}
 	defer func() { _ = os.Remove(file.Name()) }()
-	_, err = fmt.Fprintf(file, serviceFile, transport, d.URL())
+	_, err = file.WriteString(text)
 	if err := errors.Join(err, file.Close()); err != nil {
 		return nil, err
 	}
-	pools := pgxdb.WithPools(func(c *pgxpool.Config) { d.UseLink(c.ConnConfig) })
-	return seambus.Open(ctx, file.Name(), config.WithDrivers(sqllog.Driver, kafka.Driver), pools, config.WithEnvironment(nil))
+	drivers := config.WithDrivers(sqllog.Driver, kafka.Driver, nats.Driver, rabbitmq.Driver)
+	return seambus.Open(ctx, file.Name(), append(opts, drivers, config.WithEnvironment(stand.Environment()))...)
 }
 
 // publishWith runs a service without handlers while publish runs.

@@ -44,8 +44,11 @@ var letters = sync.OnceValue(func() string {
 	return string(text)
 })
 
-func order(n int) placed {
-	const length = 480
+func order(n int) placed { return orderOf(n, 0) }
+
+// orderOf returns an order whose JSON has about this size. Zero means 500 bytes.
+func orderOf(n, bytes int) placed {
+	length := cmp.Or(bytes, 500) - len(`{"N":1000,"Note":""}`)
 	at := n * length % (len(letters()) - length)
 	return placed{N: n, Note: letters()[at : at+length]}
 }
@@ -199,7 +202,7 @@ func (s *shop) produce(more func(i int) bool) error {
 	for p := range producers {
 		group.Go(func() {
 			for i := p; errs[p] == nil && more(i); i += producers {
-				errs[p] = s.path.place(order(from + i).among(s.keys))
+				errs[p] = s.path.place(orderOf(from+i, s.bytes).among(s.keys))
 				s.placed.Add(1)
 			}
 		})

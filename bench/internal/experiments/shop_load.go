@@ -21,6 +21,7 @@ const requests = "requests/event"
 type load struct {
 	service string
 	events  int
+	bytes   int           // of an event; default 500
 	keys    int           // at most shopKeys, which is the default
 	groups  int           // that each get every event; default 1
 	delay   time.Duration // of each round trip to PostgreSQL
@@ -68,7 +69,7 @@ func (s *shop) measure(ctx context.Context, n int, work func() error) (frame.Sam
 		}
 		meter := frame.Start()
 		err := work()
-		sample := meter.StopWithServers(n).Only(frame.Rate, frame.MachineCPU, frame.CPU, frame.Allocs, frame.RSS)
+		sample := meter.StopWithServers(n).Only(frame.Rate, frame.MachineCPU, frame.CPU, frame.Allocs, frame.Bytes, frame.RSS)
 		if s.path.requests != nil {
 			sample[requests] = float64(s.path.requests()-before) / float64(n)
 		}

@@ -39,6 +39,8 @@ const (
 	Postgres = "postgres"
 	MariaDB  = "mariadb"
 	Kafka    = "kafka"
+	NATS     = "nats"
+	RabbitMQ = "rabbitmq"
 )
 
 // Experiment answers one question.
@@ -93,6 +95,7 @@ const (
 	P99    = "p99 ms"
 	Max    = "max ms"
 	Allocs = "allocs/event"
+	Bytes  = "allocated B/event"
 	CPU    = "cpu µs/event"
 	RSS    = "peak RSS MiB"
 
@@ -104,7 +107,7 @@ const (
 )
 
 // metricOrder is the order of metrics in tables.
-var metricOrder = []string{Rate, P50, P90, P99, Max, Trips, Delay, MachineCPU, PostgresCPU, SessionCPU, CPU, Allocs, RSS}
+var metricOrder = []string{Rate, P50, P90, P99, Max, Trips, Delay, MachineCPU, PostgresCPU, SessionCPU, CPU, Allocs, Bytes, RSS}
 
 // Metrics returns the names of all metrics in the samples, in the order for tables.
 func Metrics(samples []Sample) []string {

@@ -44,6 +44,7 @@ func (m *Meter) Stop(n int) Sample {
 		Rate:   events / took.Seconds(),
 		CPU:    float64(cpu.Nanoseconds()) / 1e3 / events,
 		Allocs: float64(after.Mallocs-m.memory.Mallocs) / events,
+		Bytes:  float64(after.TotalAlloc-m.memory.TotalAlloc) / events,
 	}
 	if rss, ok := PeakMiB(); ok {
 		s[RSS] = rss

@@ -59,6 +59,11 @@ func distantTargets() []target {
 
 // otherTargets returns the targets of other brokers, databases and workloads.
 func otherTargets() []target {
+	const (
+		twice    = "PostgreSQL compresses and stores each payload twice, in the outbox and in the log"
+		copies   = "the codec allocates a payload twice, and the driver copies it twice for each of two writes and two reads"
+		envelope = "each event has nine headers, and passes the lanes, the router and the check for duplicates"
+	)
 	return []target{
 		{text: "A bulk of 20,000 with `Record`, relative to River's `InsertManyFast`", figure: rate("bulk", "Record").over(river), least: 0.8},
 		{text: "A bulk of `RecordAt`, relative to `Record`", figure: rate("bulk", "RecordAt").over("Record"), least: 0.8},
@@ -67,6 +72,10 @@ func otherTargets() []target {
 			cause: "the transactions of producer and handler alone take twice as long as the plain ones, because they write more indexes " +
 				"and decode the event; relay and log add a third",
 		},
+		{text: "Whole path with events of 200 kB, relative to River", figure: rate("large-path", "seambus").over("river"), least: 1.5, cause: twice},
+		{text: "Bytes allocated for such an event", figure: figure{experiment: "large-path", side: "seambus", metric: frame.Bytes}, most: 1.2e6, cause: copies},
+		{text: "NATS with 16 publishers, relative to nats.go", figure: rate("bare-clients", "seambus, NATS").over("nats.go"), least: 0.7, cause: envelope},
+		{text: "RabbitMQ with 16 publishers, relative to amqp091", figure: rate("bare-clients", "seambus, RabbitMQ").over("amqp091"), least: 0.7, cause: envelope + ", and each concurrent call has its own channel"},
 		{text: "Round trips for an event on MariaDB", figure: figures["mariadb.trips"], most: 9},
 		{text: "Blocks that an idle relay reads beside an old snapshot, relative to none", figure: figures["snapshot.old/none"], most: 1.5},
 		{text: "Whole path through Kafka, 2 ms handler, `Send` and `Writes` relative to Watermill", figure: figures["kafka.writes/watermill"]},
@@ -82,6 +91,9 @@ func otherTargets() []target {
 // backlogTargets returns the targets of a consumer behind a backlog.
 func backlogTargets() []target {
 	peak := func(side string) figure { return figure{experiment: "backlog-memory", side: side, metric: frame.RSS} }
+	large := func(side string) figure {
+		return figure{experiment: "large-backlog", side: side + ", 200 kB", metric: frame.RSS}
+	}
 	return []target{
 		{text: "Peak memory behind 20,000 events of 20 kB on `sql`, MiB", figure: peak("seambus, sql, large"), most: 160},
 		{text: "The same relative to River", figure: peak("seambus, sql, large").over("river, large")},
@@ -91,6 +103,11 @@ func backlogTargets() []target {
 		{text: "The same relative to River", figure: peak("seambus, sql, small").over("river, small")},
 		{text: "The same on Kafka, MiB", figure: peak("seambus, Kafka, small"), most: 160},
 		{text: "The same relative to Watermill", figure: peak("seambus, Kafka, small").over("watermill, small")},
+		{text: "Peak memory behind events of 200 kB on six topics of `sql`, MiB", figure: large("seambus, sql"), most: 160},
+		{text: "The same relative to River", figure: large("seambus, sql").over("river, 200 kB")},
+		{text: "The same on Kafka, MiB", figure: large("seambus, Kafka"), most: 160},
+		{text: "The same on NATS, MiB", figure: large("seambus, NATS"), most: 160},
+		{text: "The same on RabbitMQ, MiB", figure: large("seambus, RabbitMQ"), most: 160},
 		{text: "A saga's rate on a backlog, relative to `Handle`", figure: rate("backlog-saga", "saga").over("Handle"), least: 0.75},
 		{text: "The same with a deadline for each instance", figure: rate("backlog-saga", "saga with deadlines").over("Handle"), least: 0.5},
 	}
