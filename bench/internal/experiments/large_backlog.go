@@ -19,7 +19,8 @@ func largeBacklog() frame.Experiment {
 		Name:     "large-backlog",
 		Question: "How much memory does a consumer need behind a backlog of large events on several topics?",
 		How: "As \"backlog-memory\", but one group reads six topics, which have 1,200 events of 200 kB together. Handlers sleep for 200 ms, and " +
-			"the process works for 2 seconds. River has one queue. On RabbitMQ the events that exceed `read_ahead` wait in a temporary file, " +
+			"the process works for 2 seconds. River has one queue. SQS is the project's fake, in another process. " +
+			"On RabbitMQ the events that exceed `read_ahead` wait in a temporary file, " +
 			"whose cached pages do not count as resident.",
 		Needs:  []string{frame.Postgres},
 		Metric: frame.RSS,
@@ -31,6 +32,7 @@ func largeBacklog() frame.Experiment {
 			return []frame.Case{
 				{Name: "sql", Sides: []frame.Side{w.side("seambus, sql", w.onSQL), w.side("river", w.inRiver)}},
 				{Name: "Kafka", Needs: []string{frame.Kafka}, Sides: []frame.Side{w.through("Kafka", w.newKafka(size == frame.Tiny))}},
+				{Name: "SQS", Sides: []frame.Side{w.through("SQS", w.newSQS)}},
 				{Name: "NATS", Needs: []string{frame.NATS}, Sides: []frame.Side{w.through("NATS", newNATS)}},
 				{Name: "RabbitMQ", Needs: []string{frame.RabbitMQ}, Sides: []frame.Side{w.through("RabbitMQ", w.newRabbitMQ)}},
 			}
@@ -74,6 +76,13 @@ func (w waiting) newKafka(fake bool) newBroker {
 		}
 		return "kafka://" + strings.Join(c.Brokers, ",") + "?prefix=" + c.Prefix, func() error { c.Close(); return nil }, nil
 	}
+}
+
+// newSQS has a short poll, because a stop waits for it.
+func (w waiting) newSQS(context.Context) (string, func() error, error) {
+	s := stand.NewSQS(0, topicNames(w.topics)[1:]...)
+	address, err := s.Address(min(w.length, time.Second))
+	return address, func() error { s.Close(); return nil }, err
 }
 
 func newNATS(context.Context) (string, func() error, error) {

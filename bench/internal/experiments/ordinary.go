@@ -20,6 +20,7 @@ import (
 	"github.com/seambus/seambus/transport/nats"
 	"github.com/seambus/seambus/transport/rabbitmq"
 	"github.com/seambus/seambus/transport/sqllog"
+	"github.com/seambus/seambus/transport/sqs"
 )
 
 // The size of an ordinary service. defaultPool is the default of max_open, which River gets too.
@@ -91,7 +92,7 @@ func openFile(ctx context.Context, text string, opts ...config.Option) (*seambus
 	if err := errors.Join(err, file.Close()); err != nil {
 		return nil, err
 	}
-	drivers := config.WithDrivers(sqllog.Driver, kafka.Driver, nats.Driver, rabbitmq.Driver)
+	drivers := config.WithDrivers(sqllog.Driver, kafka.Driver, nats.Driver, rabbitmq.Driver, sqs.Driver)
 	return seambus.Open(ctx, file.Name(), append(opts, drivers, config.WithEnvironment(stand.Environment()))...)
 }
 

@@ -106,6 +106,7 @@ func backlogTargets() []target {
 		{text: "Peak memory behind events of 200 kB on six topics of `sql`, MiB", figure: large("seambus, sql"), most: 160},
 		{text: "The same relative to River", figure: large("seambus, sql").over("river, 200 kB")},
 		{text: "The same on Kafka, MiB", figure: large("seambus, Kafka"), most: 160},
+		{text: "The same on SQS, MiB", figure: large("seambus, SQS"), most: 160},
 		{text: "The same on NATS, MiB", figure: large("seambus, NATS"), most: 160},
 		{text: "The same on RabbitMQ, MiB", figure: large("seambus, RabbitMQ"), most: 160},
 		{text: "A saga's rate on a backlog, relative to `Handle`", figure: rate("backlog-saga", "saga").over("Handle"), least: 0.75},

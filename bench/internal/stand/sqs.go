@@ -2,8 +2,12 @@ package stand
 
 import (
 	"context"
+	"errors"
+	"fmt"
 	"net/http"
 	"net/http/httptest"
+	"os"
+	"time"
 
 	"github.com/ThreeDotsLabs/watermill"
 	wmsqs "github.com/ThreeDotsLabs/watermill-aws/sqs"
@@ -69,6 +73,13 @@ func (s *SQS) config() aws.Config {
 // Transport returns the transport sqs with its defaults.
 func (s *SQS) Transport(context.Context) (transport.Transport, error) {
 	return sqs.New(awssqs.NewFromConfig(s.config()), sqs.WithSoleGroup(SQSGroup))
+}
+
+// Address returns the value of the key transport for another process. It gives this process, and so its
+// children, the credentials of the fake.
+func (s *SQS) Address(longPoll time.Duration) (string, error) {
+	err := errors.Join(os.Setenv("AWS_ACCESS_KEY_ID", "test"), os.Setenv("AWS_SECRET_ACCESS_KEY", "test"))
+	return fmt.Sprintf("{sqs: {region: eu-central-1, endpoint: %q, sole_group: %s, long_poll: %v}}", s.server.URL, SQSGroup, longPoll), err
 }
 
 // WatermillTopic returns the name of the queue.
