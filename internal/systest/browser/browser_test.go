@@ -147,12 +147,6 @@ func (b *browser) is(what, expression string) {
 	}
 }
 
-// reloadsUntil waits until the page has updated itself.
-func (b *browser) reloadsUntil(what, expression string) {
-	b.t.Helper()
-	b.is(what, expression)
-}
-
 // update lets the page update itself now, and waits until it has done so.
 func (b *browser) update() {
 	b.t.Helper()

@@ -50,7 +50,7 @@ func TestBrowserRepairsAnIncident(t *testing.T) {
 
 			b.run(chromedp.SendKeys(`input[name=first]`, "1"), chromedp.Click(`button[value=redrive]`))
 			b.confirm("1 dead letter")
-			b.reloadsUntil("one letter is redriven", `document.getElementById("state").textContent.includes("Done: 1 of 1 dead letter")`)
+			b.is("one letter is redriven", `document.getElementById("state").textContent.includes("Done: 1 of 1 dead letter")`)
 			if n := s.Dead(); n != 4 {
 				t.Errorf("%d dead letters are left, want 4", n)
 			}
@@ -61,7 +61,7 @@ func TestBrowserRepairsAnIncident(t *testing.T) {
 			b.is("the letters are there", `document.querySelectorAll("input[type=checkbox]").length === 4`)
 			b.run(chromedp.Click(`button[value=redrive]`))
 			b.confirm("4 dead letters")
-			b.reloadsUntil("all are redriven", `document.getElementById("state").textContent.includes("Done: 4 of 4 dead letters")`)
+			b.is("all are redriven", `document.getElementById("state").textContent.includes("Done: 4 of 4 dead letters")`)
 			if n := s.Dead(); n != 0 {
 				t.Errorf("%d dead letters are left", n)
 			}

@@ -105,7 +105,7 @@ func TestBrowserFitsWordsIntoTheirColumns(t *testing.T) {
 		check("page-" + regexp.MustCompile(`\W+`).ReplaceAllString(fmt.Sprintf("%.16s", link), "-"))
 	}
 	b.confirm("3 dead letters")
-	b.reloadsUntil("all are discarded", `document.getElementById("state").textContent.includes("Done")`)
+	b.is("all are discarded", `document.getElementById("state").textContent.includes("Done")`)
 	check("job")
 	b.run(chromedp.Navigate(s.URL))
 	check("overview-with-job")

@@ -40,7 +40,7 @@ func (b *browser) carryOut(count string) {
 	b.shows("#count", count)
 	b.is("the rate is set", `document.getElementById("rate").value = 10000`)
 	b.confirm(count)
-	b.reloadsUntil("the order is done", `document.getElementById("state").textContent.includes("Done")`)
+	b.is("the order is done", `document.getElementById("state").textContent.includes("Done")`)
 	b.quiet()
 }
 

@@ -35,7 +35,7 @@ func TestBrowserRunsAScheduleNow(t *testing.T) {
 			look("waiting")
 			id := serve()
 			s.Handle(id)
-			b.reloadsUntil("the event is handled", `document.querySelector(".event a").textContent === "`+id+`"`)
+			b.is("the event is handled", `document.querySelector(".event a").textContent === "`+id+`"`)
 			look("after")
 			b.quiet()
 		})
