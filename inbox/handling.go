@@ -121,7 +121,7 @@ func (h *handling) claim() (store.Claim, error) {
 
 func (h *handling) claimOrPark() (store.Claim, error) {
 	if h.replayed.Sequence != 0 {
-		return h.in.store.Claims.ClaimParked(h.ctx, h.tx, h.event, h.replayed)
+		return h.in.store.Claims.ClaimParked(h.ctx, h.tx, h.event, h.replayed, h.idle)
 	}
 	if h.brokerKey != "" && h.brokerKey != h.event.Key {
 		if held, err := h.waitForUnread(); err != nil || held {
@@ -174,6 +174,13 @@ func (h *handling) claimNew() (claim store.Claim, err error) {
 // plain reports whether the claim begins with [store.Claims.Claim].
 func (h *handling) plain() bool {
 	return h.replayed.Sequence == 0 && (h.brokerKey == "" || h.brokerKey == h.event.Key)
+}
+
+// plainParked reports whether this is a parked event that needs no special claim: it is not applied, and
+// no decoder has given it another id.
+func (h *handling) plainParked() bool {
+	p := &h.replayed
+	return p.Sequence != 0 && !p.Applying && p.Source == h.event.Source && p.ID == h.event.ID
 }
 
 // waitForUnread parks an event if the broker's key is held and a decoder has given the event

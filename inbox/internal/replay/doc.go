@@ -7,7 +7,8 @@
 // only avoids double work; effects stay single and in order if it expires.
 //
 // Read the files in this order: set.go has the replays of one inbox and wakes them; replay.go finds
-// and leases the due keys of one subscription; key.go delivers the events of one key and renews its
-// lease; alone.go lets the other events go on beside a failing one if the transport keeps no order;
+// and leases the due keys of one subscription; line.go reads the first events of many keys at once;
+// key.go delivers one event and renews the lease;
+// alone.go lets the other events go on beside a failing one if the transport keeps no order;
 // survey.go lets the idle replays of a process share their polls.
 package replay

@@ -15,44 +15,85 @@ import (
 // dueWithin is how early an event counts as due, because databases round times.
 const dueWithin = time.Millisecond
 
-// run replays one key until the key is released, held again or postponed, or until the subscription
-// ends.
-func (r *replay) run(lease inboxstore.Lease) {
-	renew := time.NewTicker(r.set.Lease / 3) // one ticker for all events of the key
-	defer renew.Stop()
-	for {
-		more, err := r.step(lease, renew.C)
-		watch(&r.steps, err)
-		var delay time.Duration
-		switch {
-		case r.waitOut(err, &r.steps): // the key is due again at once
-			if r.taking.Err() == nil {
-				r.steps.Worked() // another process may take the key
-			}
-		case err != nil && r.taking.Err() == nil:
-			r.Log.Get().WarnContext(r.taking, "replay of parked events failed", slog.Any("error", err))
-			delay = retryDelay
-		case err == nil && !more:
-			return
-		case err == nil && r.taking.Err() == nil:
-			continue
-		}
-		r.update(func(ctx context.Context) error { return r.Store.Lanes.Postpone(ctx, r.DB, lease, delay) })
+// run takes one step for a key, and puts the key back into the line if it has more to do.
+func (r *replay) run(k *key, head *inboxstore.Head) {
+	read := time.Now()
+	select {
+	case r.slots <- struct{}{}:
+	case <-r.taking.Done():
+		k.late = true
+	case <-time.After(r.set.Lease / 10): // the handlers have become slow, and only a step renews the lease
+		k.late = true
+	}
+	if k.late {
+		r.line.stepped(time.Hour)
+		r.advance(-1, k)
 		return
 	}
+	r.advance(-1)
+	began := time.Now()
+	head.Read = head.Read.Add(began.Sub(read))
+	more, err := r.step(k.Lease, head, k.renew.C)
+	<-r.slots
+	if r.line.stepped(time.Since(began)) {
+		signal(r.wake)
+	}
+	if err != nil || !more {
+		r.leave(err, k)
+		return
+	}
+	r.steps.Worked()
+	r.advance(0, k)
+}
+
+// leave ends the replay of keys in this process. After an error it gives their leases back.
+func (r *replay) leave(err error, keys ...*key) {
+	watch(&r.steps, err)
+	var delay time.Duration
+	switch {
+	case r.waitOut(err, &r.steps): // the keys are due again at once
+		if r.taking.Err() == nil {
+			r.steps.Worked() // another process may take the keys
+		}
+	case err != nil && r.taking.Err() == nil:
+		r.Log.Get().WarnContext(r.taking, "replay of parked events failed", slog.Any("error", err))
+		delay = retryDelay
+	}
+	if err != nil {
+		r.update(func(ctx context.Context) (err error) {
+			for i := 0; i < len(keys) && err == nil; i++ {
+				err = r.Store.Lanes.Postpone(ctx, r.DB, keys[i].Lease, delay)
+			}
+			return err
+		})
+	}
+	for _, k := range keys {
+		k.renew.Stop()
+		r.running.Delete(k.Key)
+	}
+	r.line.lease(-len(keys))
+	signal(r.wake)
+}
+
+// hasWork reports whether a key with this first event needs a step.
+func (r *replay) hasWork(head *inboxstore.Parked) bool {
+	return inboxstore.Replay.AllowedIn(inboxstore.State(head.State)) || head.Holds && r.versionOf != nil
 }
 
 // step replays the first event of a key. It reports whether to continue with the next one. If not, it
 // has given the lease back, or returns an error.
-func (r *replay) step(lease inboxstore.Lease, renew <-chan time.Time) (more bool, err error) {
-	head, found, err := r.Store.Lanes.Head(r.taking, r.DB, lease)
+func (r *replay) step(lease inboxstore.Lease, first *inboxstore.Head, renew <-chan time.Time) (more bool, err error) {
+	head, found := first.Parked, true
+	if first.Partial {
+		head, found, err = r.Store.Lanes.Head(r.taking, r.DB, lease)
+	}
 	switch {
 	case err != nil:
 		return false, err
-	case found && head.Holds && r.versionOf != nil:
+	case !found || !r.hasWork(&head):
+		return true, nil
+	case head.Holds && r.versionOf != nil:
 		return r.stepBehindLetter(lease, &head)
-	case !found || !inboxstore.Replay.AllowedIn(inboxstore.State(head.State)):
-		return false, r.Transact(r.taking, func(tx *sql.Tx) error { return r.Store.Lanes.EndReplay(r.taking, tx, lease) })
 	case head.Waiting.Alone():
 		return r.stepUnordered(lease, renew)
 	case head.Waiting != nil && head.Waiting.Due.Sub(head.Read) > dueWithin:
@@ -93,7 +134,7 @@ func (r *replay) deliver(lease inboxstore.Lease, p *inboxstore.Parked, renew <-c
 	state := consume.Of(msg)
 	state.Parked = consume.Parked{
 		Sequence: p.Sequence, Revision: p.Revision, Source: p.Source, ID: p.ID,
-		Applying: p.State == string(inboxstore.StateApplying), Waiting: p.Waiting,
+		Applying: p.State == string(inboxstore.StateApplying), Exempt: p.Exempt, Waiting: p.Waiting,
 	}
 	out := r.out
 	taking := r.taking.Done()

@@ -23,6 +23,8 @@ type Config struct {
 	Probe *dbpool.Probe
 	// Transact runs a function in a transaction, and again after a deadlock.
 	Transact func(context.Context, func(*sql.Tx) error) error
+	// ReadsPastKeys is true if the database user may read the tables of backfills.
+	ReadsPastKeys bool
 	// Subscribed is called when a replay starts.
 	Subscribed func(group, topic string)
 }
@@ -64,7 +66,7 @@ func (s *Set) New(cfg transport.SubscriberConfig, versionOf consume.VersionOf) (
 	if versionOf != nil {
 		s.replacing.Store(cfg.Group, nil)
 	}
-	return &replay{Config: s.cfg, set: s, group: cfg.Group, versionOf: versionOf, slots: make(chan struct{}, cfg.Concurrency)}, nil
+	return &replay{Config: s.cfg, set: s, group: cfg.Group, versionOf: versionOf, slots: make(chan struct{}, cfg.Concurrency), line: line{slots: cfg.Concurrency}}, nil
 }
 
 // Has reports whether New was called for a group.

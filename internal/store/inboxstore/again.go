@@ -3,7 +3,6 @@ package inboxstore
 import (
 	"context"
 	"database/sql"
-	"slices"
 )
 
 // To handle old events again is a repair that parks the events which the group has applied, and
@@ -55,20 +54,10 @@ func (s *Backfills) ParkAgain(ctx context.Context, tx *sql.Tx, b *Backfill, even
 
 // lockEvents locks the ids of events, and then their lanes. The end of the backfill settles the lanes.
 func (s *Backfills) lockEvents(ctx context.Context, tx *sql.Tx, events []*Parked) error {
-	lanes := make([]Lane, len(events))
-	for i, p := range events {
-		if err := s.parked.lockID(ctx, tx, p.Event(), StateApplying); err != nil {
-			return err
-		}
-		lanes[i] = p.In()
+	if err := s.parked.lockIDs(ctx, tx, StateApplying, each(events, (*Parked).Event)...); err != nil {
+		return err
 	}
-	slices.SortFunc(lanes, Lane.Compare)
-	for _, l := range slices.Compact(lanes) {
-		if err := s.lanes.lockLane(ctx, tx, l); err != nil {
-			return err
-		}
-	}
-	return nil
+	return s.lanes.lockLanes(ctx, tx, each(events, (*Parked).In)...)
 }
 
 // parkHandled replaces the id of an applied event by the parked event. It returns false if the id

@@ -21,12 +21,26 @@ type Audit struct {
 	Detail                        string // what the dead letter said
 }
 
-const insertAudit = `INSERT INTO seambus_audit (who, why, action, grp, topic, partition_key, source, event_id, detail, at)
-VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9, {now})`
+const (
+	intoAudit   = `INSERT INTO seambus_audit (who, why, action, grp, topic, partition_key, source, event_id, detail, at)`
+	insertAudit = intoAudit + ` VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9, {now})`
+)
 
 // Note adds an entry to the audit, with the current time.
 func (s *AuditLog) Note(ctx context.Context, tx *sql.Tx, by, why, action string, e Event, detail string) error {
 	_, err := s.Exec(ctx, tx, insertAudit, by, why, action, e.Group, e.Topic, e.Key, e.Source, e.ID, detail)
+	return err
+}
+
+// NoteAll is [AuditLog.Note] for at most [MaxSet] events.
+func (s *AuditLog) NoteAll(ctx context.Context, tx *sql.Tx, by, why, action string, events []*Parked, detail func(*Parked) string) error {
+	if len(events) == 0 {
+		return nil
+	}
+	text, args := insertRows(intoAudit, `(?, ?, ?, ?, ?, ?, ?, ?, ?, {now})`, "", events, func(p *Parked) []any {
+		return []any{by, why, action, p.Group, p.Topic, p.Key, p.Source, p.ID, detail(p)}
+	})
+	_, err := s.Exec(ctx, tx, text, args...)
 	return err
 }
 

@@ -5,7 +5,6 @@ import (
 	"database/sql"
 	"errors"
 	"fmt"
-	"slices"
 	"time"
 
 	"github.com/ThreeDotsLabs/watermill/message"
@@ -157,31 +156,32 @@ WHERE grp = $1 AND topic = $2 AND next_seq = $3 AND finished_at = 0
 // ParkPast parks past events, which have the numbers from b.Next on. If an event has also arrived
 // live and is parked, it moves to this place. An event that was parked before the backfill stays.
 func (s *Backfills) ParkPast(ctx context.Context, tx *sql.Tx, b *Backfill, events []*Parked) error {
-	lanes := make([]Lane, len(events))
 	for i, p := range events {
-		lanes[i], p.Sequence = p.In(), b.Next+int64(i)
+		p.Sequence = b.Next + int64(i)
 	}
-	slices.SortFunc(lanes, Lane.Compare) // batches of live events lock the lanes in the same order
-	for _, l := range slices.Compact(lanes) {
-		if err := s.lanes.Replay(ctx, tx, l); err != nil {
-			return err
+	lanes := each(events, (*Parked).In)
+	if err := s.lanes.lockAs(ctx, tx, `'replay', `+atOnce, lanes); err != nil {
+		return err
+	}
+	events, parked, err := s.notDiscarded(ctx, tx, b, events)
+	var fresh []*Parked
+	for i := 0; i < len(events) && err == nil; i++ {
+		switch p := events[i]; {
+		case p.StaleVersion != "": // a repair out of order
+			err = s.parked.appendStale(ctx, tx, p)
+		case parked[p.ID]:
+			err = s.parked.Append(ctx, tx, p)
+		default:
+			fresh = append(fresh, p)
 		}
 	}
-	events, err := s.notDiscarded(ctx, tx, b, events)
+	if err == nil && len(fresh) > 0 {
+		err = s.parked.appendNew(ctx, tx, fresh)
+	}
 	if err != nil {
 		return err
 	}
-	for _, p := range events {
-		if p.StaleVersion == "" {
-			err = s.parked.Append(ctx, tx, p)
-		} else { // a repair out of order
-			err = s.parked.appendStale(ctx, tx, p)
-		}
-		if err != nil {
-			return err
-		}
-	}
-	return nil
+	return s.lanes.settle(ctx, tx, lanes)
 }
 
 // Past counts the past events that are not handled yet, without dead letters. due leaves out those
@@ -215,9 +215,15 @@ func (s *Backfills) End(ctx context.Context, tx *sql.Tx, group, topic string) (b
 	if _, err := s.slow.Exec(ctx, tx, `DELETE FROM seambus_held WHERE `+ofLane, group, topic, everyKey); err != nil {
 		return false, err
 	}
+	if s.Name() == dialect.Postgres { // its UPDATE would lock the lanes in any order
+		if _, err := s.slow.Exec(ctx, tx, `SELECT count(*) FROM (SELECT FROM seambus_held WHERE grp = $1 AND topic = $2
+ORDER BY partition_key COLLATE "C"`+toWrite+`) lanes`, group, topic); err != nil {
+			return false, err
+		}
+	}
 	// This statement must not depend on the lane's state, because a replay that ends at the same
 	// time changes the state.
-	_, err = s.slow.Exec(ctx, tx, `UPDATE seambus_held SET not_before = CASE state WHEN 'replay' THEN not_before ELSE `+atOnce+` END, state = 'replay',
+	_, err = s.slow.Exec(ctx, tx, updateLane+`not_before = CASE state WHEN 'replay' THEN not_before ELSE `+atOnce+` END, state = 'replay',
   touched = touched + 1 WHERE grp = $1 AND topic = $2 {all}`, group, topic)
 	return true, err
 }

@@ -197,12 +197,9 @@ func confirmText(w dbpool.TxWatch) string {
 }
 
 // ClaimParked is [Claims.Claim] for the replay of a parked event. It also removes the parked event.
-func (s *Claims) ClaimParked(ctx context.Context, tx *sql.Tx, e Event, p consume.Parked) (Claim, error) {
-	fresh, err := s.ids.insertID(ctx, tx, e, p.Sequence)
-	if err != nil {
-		return refused, err
-	}
-	allowed, err := s.parked.Take(ctx, tx, p.Sequence, p.Revision, e.Server)
+// Only PostgreSQL uses idle.
+func (s *Claims) ClaimParked(ctx context.Context, tx *sql.Tx, e Event, p consume.Parked, idle int64) (Claim, error) {
+	fresh, allowed, err := s.lockAndTake(ctx, tx, e, p, idle)
 	if err == nil && !allowed {
 		err = s.CheckServer(ctx, tx, e.Server)
 	}
@@ -219,6 +216,24 @@ func (s *Claims) ClaimParked(ctx context.Context, tx *sql.Tx, e Event, p consume
 		return Duplicate, s.ids.deleteID(ctx, tx, e)
 	}
 	return s.advanceTo(ctx, tx, e)
+}
+
+// lockAndTakeText has the count as a condition, so that PostgreSQL locks the id first. It returns one row for
+// the id and two for the parked event, because only a statement without values can travel with BEGIN.
+var lockAndTakeText = `WITH claimed AS (` + insertIDText + ` RETURNING 1), taken AS (
+  DELETE FROM seambus_parked WHERE (SELECT count(*) FROM claimed) >= 0 AND seq = $6` + mayTake(`$8`, `$9`) + ` RETURNING 1
+) SELECT FROM claimed UNION ALL SELECT FROM taken UNION ALL SELECT FROM taken UNION ALL SELECT WHERE ` + dbpool.IdleOnPostgres(`$10`) + ` IS NULL`
+
+// lockAndTake stores the id of e and deletes the parked event. It reports which of the two it has done.
+func (s *Claims) lockAndTake(ctx context.Context, tx *sql.Tx, e Event, p consume.Parked, idle int64) (fresh, taken bool, err error) {
+	if s.Name() == dialect.Postgres {
+		rows, err := s.Exec(ctx, tx, lockAndTakeText, e.Group, e.Source, e.ID, e.Topic, e.Key, p.Sequence, e.Checksum, p.Revision, e.Server, idle)
+		return rows%2 == 1, rows >= 2, err
+	}
+	if fresh, err = s.ids.insertID(ctx, tx, e, p.Sequence); err == nil {
+		taken, err = s.parked.Take(ctx, tx, p.Sequence, p.Revision, e.Server)
+	}
+	return fresh, taken, err
 }
 
 // advanceTo raises the version of the key of a claimed event.

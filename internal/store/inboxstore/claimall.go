@@ -16,14 +16,15 @@ import (
 
 // ClaimAll claims several events of one group and topic with a few statements. It returns false if
 // an event cannot be claimed, or not in this way. The caller must then roll back, and claim each
-// event separately. ClaimAll is not for SQLite.
+// event separately. ClaimAll also removes the parked events of those that have a place. It is not for SQLite.
 func (s *Claims) ClaimAll(ctx context.Context, tx *sql.Tx, all []Event) (bool, error) {
 	if len(all) == 0 || s.LocksGaps() {
 		return false, nil
 	}
 	lane, keys := all[0].Lane, make(map[string]bool)
+	server := cmp.Or(each(all, func(e Event) int64 { return e.Server })...) // parked events have one, and those of a broker may not
 	for _, e := range all {
-		if e.Group != lane.Group || e.Topic != lane.Topic || e.Server != all[0].Server ||
+		if e.Group != lane.Group || e.Topic != lane.Topic || e.Server != 0 && e.Server != server ||
 			e.Key != "" && keys[e.Key] || !utf8.ValidString(e.Source+e.ID+e.Key) {
 			return false, nil // one statement cannot raise a key's version twice, and JSON can contain only valid text
 		}
@@ -32,28 +33,35 @@ func (s *Claims) ClaimAll(ctx context.Context, tx *sql.Tx, all []Event) (bool, e
 	// All processes take their locks in this order, so they cannot deadlock.
 	all = slices.SortedFunc(slices.Values(all), func(a, b Event) int { return cmp.Compare(a.Key, b.Key) })
 	for i := range all {
+		all[i].Server = server
 		all[i].Version.Known = all[i].Version.Known && all[i].Key != ""
 	}
+	claim := s.claimRows
 	if s.Name() == dialect.Postgres {
-		return s.claimJSON(ctx, tx, lane, all)
+		claim = s.claimJSON
 	}
-	return s.claimRows(ctx, tx, lane, all)
+	if done, err := claim(ctx, tx, lane, all); err != nil || !done {
+		return false, err
+	}
+	return s.parked.takeAll(ctx, tx, all)
 }
 
 // claimAllText returns one number, which shows whether all events were claimed and all versions
 // raised. The function runs after the count, and so after all ids are locked.
 const claimAllText = `WITH wanted AS MATERIALIZED (
-  SELECT source, id, key, version, sum FROM json_to_recordset(CAST($3 AS json)) AS e (source text, id text, key text, version numeric, sum bigint)
+  SELECT source, id, key, version, sum, place FROM json_to_recordset(CAST($3 AS json))
+    AS e (source text, id text, key text, version numeric, sum bigint, place bigint)
   WHERE $4` + answers + `
 ), claimed AS (
-  INSERT INTO seambus_inbox (grp, source, event_id, topic, partition_key, checksum, handled_at)
-  SELECT $1, w.source, w.id, $2, w.key, w.sum, {now} FROM wanted w WHERE NOT EXISTS (
-    SELECT 1 FROM seambus_held h WHERE h.grp = $1 AND h.topic = $2 AND h.partition_key IN (w.key, ''))
-  ON CONFLICT (grp, source, event_id, topic) DO NOTHING RETURNING source, event_id
+  INSERT INTO seambus_inbox (grp, source, event_id, topic, partition_key, checksum, place, handled_at)
+  SELECT $1, w.source, w.id, $2, w.key, w.sum, coalesce(w.place, 0), {now} FROM wanted w WHERE NOT EXISTS (
+    SELECT 1 FROM seambus_held h WHERE w.place IS NULL AND h.grp = $1 AND h.topic = $2 AND h.partition_key IN (w.key, ''))
+  ON CONFLICT (grp, source, event_id, topic) DO NOTHING RETURNING source, event_id, place
 ), advanced AS (
   INSERT INTO seambus_versions (grp, topic, partition_key, version)
   SELECT $1, $2, w.key, w.version FROM wanted w WHERE w.version IS NOT NULL ` + unlessLater + ` RETURNING 1
-) SELECT (SELECT CASE WHEN seambus_may_be_parked($1, $2, array_agg(source), array_agg(event_id)) THEN 0 ELSE COUNT(*) END FROM claimed)
+) SELECT (SELECT CASE WHEN seambus_may_be_parked($1, $2, array_agg(source) FILTER (WHERE place = 0), array_agg(event_id) FILTER (WHERE place = 0))
+  THEN 0 ELSE COUNT(*) END FROM claimed)
   + (SELECT COUNT(*) FROM advanced)`
 
 func (s *Claims) claimJSON(ctx context.Context, tx *sql.Tx, lane Lane, all []Event) (bool, error) {
@@ -63,10 +71,11 @@ func (s *Claims) claimJSON(ctx context.Context, tx *sql.Tx, lane Lane, all []Eve
 		Key     string `json:"key"`
 		Version any    `json:"version"`
 		Sum     int64  `json:"sum"`
+		Place   int64  `json:"place,omitempty"`
 	}
 	rows, want := make([]row, len(all)), int64(len(all))
 	for i, e := range all {
-		rows[i] = row{Source: e.Source, ID: e.ID, Key: e.Key, Sum: e.Checksum}
+		rows[i] = row{Source: e.Source, ID: e.ID, Key: e.Key, Sum: e.Checksum, Place: e.Place}
 		if e.Version.Known {
 			rows[i].Version = s.version(e.Version)
 			want++
@@ -91,22 +100,26 @@ func (s *Claims) claimRows(ctx context.Context, tx *sql.Tx, lane Lane, all []Eve
 	var events, ids, keys, versions, later []string
 	for _, e := range all {
 		id, key := param(e.ID), param(e.Key)
-		ids, keys = append(ids, id), append(keys, key)
-		events = append(events, fmt.Sprintf("($1, %s, %s, $2, %s, %s, {now})", param(e.Source), id, key, param(e.Checksum)))
+		if e.Place == 0 {
+			ids, keys = append(ids, id), append(keys, key)
+		}
+		events = append(events, fmt.Sprintf("($1, %s, %s, $2, %s, %s, %d, {now})", param(e.Source), id, key, param(e.Checksum), e.Place))
 		if e.Version.Known {
 			version := param(s.version(e.Version))
 			versions = append(versions, fmt.Sprintf("($1, $2, %s, %s)", key, version))
 			later = append(later, fmt.Sprintf("partition_key = %s AND version > %s", key, version))
 		}
 	}
-	insert := s.Statement(`INSERT INTO seambus_inbox (grp, source, event_id, topic, partition_key, checksum, handled_at) VALUES ` +
+	insert := s.Statement(`INSERT INTO seambus_inbox (grp, source, event_id, topic, partition_key, checksum, place, handled_at) VALUES ` +
 		strings.Join(events, ", ") + ` ON CONFLICT (grp, source, event_id, topic) DO NOTHING`)
 	if n, err := dbpool.Changed(s.execOnce(ctx, tx, insert, args...)); err != nil || n != int64(len(all)) {
 		return false, err
 	}
-	refusals := `EXISTS (SELECT 1 FROM seambus_held WHERE grp = $1 AND topic = $2 AND partition_key IN ('', ` + strings.Join(keys, ", ") + `))`
-	refusals += ` OR EXISTS (SELECT 1 FROM seambus_parked {index seambus_parked_id} WHERE event_id IN (` + strings.Join(ids, ", ") + `) AND grp = $1 AND topic = $2)`
-	refusals += ` OR NOT (` + param(all[0].Server) + answers + `)`
+	refusals := `NOT (` + param(all[0].Server) + answers + `)`
+	if len(ids) > 0 {
+		refusals += ` OR EXISTS (SELECT 1 FROM seambus_held WHERE grp = $1 AND topic = $2 AND partition_key IN ('', ` + strings.Join(keys, ", ") + `))`
+		refusals += ` OR EXISTS (SELECT 1 FROM seambus_parked {index seambus_parked_id} WHERE event_id IN (` + strings.Join(ids, ", ") + `) AND grp = $1 AND topic = $2)`
+	}
 	if len(versions) > 0 {
 		raise := s.Statement(strings.Replace(advanceText(s.Name()), "($1, $2, $3, $4)", strings.Join(versions, ", "), 1))
 		if _, err := s.execOnce(ctx, tx, raise, args...); err != nil {

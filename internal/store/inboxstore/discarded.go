@@ -6,7 +6,6 @@ import (
 
 	"github.com/ThreeDotsLabs/watermill/message"
 
-	"github.com/seambus/seambus/internal/db/dialect"
 	"github.com/seambus/seambus/internal/events/header"
 )
 
@@ -16,13 +15,14 @@ type unread struct {
 	headers message.Metadata
 }
 
-// notDiscarded returns the events of a backfill that have no such letter.
-func (s *Backfills) notDiscarded(ctx context.Context, tx *sql.Tx, b *Backfill, events []*Parked) (rest []*Parked, err error) {
+// notDiscarded returns the events of a backfill that have no such letter. parked has those of their ids under
+// which the subscription has parked any event.
+func (s *Backfills) notDiscarded(ctx context.Context, tx *sql.Tx, b *Backfill, events []*Parked) (rest []*Parked, parked map[string]bool, err error) {
 	var ids []string
 	for _, p := range events {
 		ids = append(ids, p.ID, SecondID(p.ID, p.Source))
 	}
-	letters, err := s.discardedUnread(ctx, tx, b, ids)
+	letters, parked, err := s.discardedUnread(ctx, tx, b, ids)
 	for i := 0; i < len(events) && err == nil; i++ {
 		p := events[i]
 		first, found := letters[p.ID]
@@ -38,23 +38,23 @@ func (s *Backfills) notDiscarded(ctx context.Context, tx *sql.Tx, b *Backfill, e
 			}
 		}
 	}
-	return rest, err
+	return rest, parked, err
 }
 
-func (s *Backfills) discardedUnread(ctx context.Context, tx *sql.Tx, b *Backfill, ids []string) (map[string]unread, error) {
-	q := new(dialect.Query)
+func (s *Backfills) discardedUnread(ctx context.Context, tx *sql.Tx, b *Backfill, ids []string) (map[string]unread, map[string]bool, error) {
+	where, args := s.among(parkedByID, toRead, ids, b.Group, b.Topic, sourceFor("", b.Topic))
+	letters, parked := make(map[string]unread), make(map[string]bool)
 	// coalesce hides the other columns from their indexes.
-	q.Add(`SELECT event_id, partition_key, metadata FROM seambus_parked {index seambus_parked_id}
-WHERE coalesce(grp = ? AND topic = ? AND source IN ('', ?) AND state = 'discarded', false) AND `, b.Group, b.Topic, sourceFor("", b.Topic))
-	q.In(`event_id`, ids)
-	letters := make(map[string]unread)
-	return letters, s.Rows(ctx, tx, func(rows *sql.Rows) error {
-		var id, lane, text string
-		if err := rows.Scan(&id, &lane, &text); err != nil {
+	return letters, parked, s.Rows(ctx, tx, func(rows *sql.Rows) error {
+		var id, lane string
+		var text sql.NullString
+		err := rows.Scan(&id, &lane, &text)
+		if parked[id] = true; err != nil || !text.Valid {
 			return err
 		}
-		md, err := decodeMetadata(text)
+		md, err := decodeMetadata(text.String)
 		letters[id] = unread{keyOfLane(lane), md}
 		return err
-	}, q.String(), q.Args...)
+	}, `SELECT event_id, partition_key, CASE WHEN source IN ('', $3) AND state = 'discarded' THEN metadata END FROM `+parkedByID.from()+where+
+		` AND coalesce(grp = $1 AND topic = $2, false)`, args...)
 }

@@ -121,5 +121,5 @@ func (s *Eraser) eraseParked(ctx context.Context, tx *sql.Tx, p Parked, r Record
 		return err
 	}
 	p.Sequence = r.Sequence
-	return s.parked.Decide(ctx, tx, &p, EraseUnhandled)
+	return s.parked.Decide(ctx, tx, EraseUnhandled, &p)
 }

@@ -20,6 +20,9 @@ type Event struct {
 	Checksum int64
 	// Server is the only [dialect.ServerID] on which the event may be claimed. Zero allows all.
 	Server int64
+	// Place and Revision are those of the parked event that is replayed or discarded. Place is its sequence.
+	Place    int64
+	Revision int
 }
 
 // Version is the aggregate version of an event, if it has one.

@@ -3,7 +3,8 @@ package inboxstore
 import (
 	"context"
 	"database/sql"
-	"errors"
+	"maps"
+	"slices"
 	"time"
 
 	"github.com/seambus/seambus/internal/db/dialect"
@@ -21,6 +22,41 @@ const (
 // event's sequence among the parked events, or zero if it was not parked.
 func (s *IDs) insertID(ctx context.Context, tx *sql.Tx, e Event, place int64) (bool, error) {
 	return s.change(ctx, tx, insertIDText, e.Group, e.Source, e.ID, e.Topic, e.Key, place, e.Checksum)
+}
+
+// insertUnhandled locks and stores the ids of events that have had no effect. It returns false if all ids
+// are stored already.
+func (s *IDs) insertUnhandled(ctx context.Context, tx *sql.Tx, events []Event) (bool, error) {
+	text, args := insertRows(`INSERT INTO seambus_inbox (grp, source, event_id, topic, partition_key, place, stale, handled_at)`,
+		`(?, ?, ?, ?, ?, ?, 1, {now})`, unlessKnown, events, func(e Event) []any { return []any{e.Group, e.Source, e.ID, e.Topic, e.Key, e.Place} })
+	return s.change(ctx, tx, text, args...)
+}
+
+// bySource calls run with a WHERE clause for the ids of each source. The events belong to one subscription.
+func (s *IDs) bySource(events []Event, run func(where string, args []any) error) error {
+	ids := make(map[string][]string)
+	for _, e := range events {
+		ids[e.Source] = append(ids[e.Source], e.ID)
+	}
+	for _, source := range slices.Sorted(maps.Keys(ids)) {
+		if err := run(s.among(idsOfSource, toRead, ids[source], events[0].Group, events[0].Topic, source)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// stored returns source and id of those events whose ids are stored.
+func (s *IDs) stored(ctx context.Context, tx *sql.Tx, events []Event) (map[[2]string]bool, error) {
+	found := make(map[[2]string]bool)
+	return found, s.bySource(events, func(where string, args []any) error {
+		return s.Rows(ctx, tx, func(rows *sql.Rows) error {
+			var id [2]string
+			err := rows.Scan(&id[0], &id[1])
+			found[id] = true
+			return err
+		}, `SELECT source, event_id FROM `+idsOfSource.from()+where, args...)
+	})
 }
 
 func (s *IDs) deleteID(ctx context.Context, tx *sql.Tx, e Event) error {
@@ -41,15 +77,20 @@ func (s *IDs) Handled(ctx context.Context, q dialect.Querier, e Event) (handled 
 	return handled, err
 }
 
-// VersionOf returns the latest handled version of a key.
-func (s *IDs) VersionOf(ctx context.Context, q dialect.Querier, l Lane) (v Version, err error) {
-	err = s.Row(ctx, q, `SELECT version FROM seambus_versions WHERE grp = $1 AND topic = $2 AND partition_key = $3`,
-		l.Group, l.Topic, l.Key).Scan(&v.Number)
-	if errors.Is(err, sql.ErrNoRows) {
-		return v, nil
+// Versions returns the latest handled version of each key that has one. The lanes belong to one subscription.
+func (s *IDs) Versions(ctx context.Context, q dialect.Querier, lanes ...Lane) (map[string]uint64, error) {
+	versions := make(map[string]uint64)
+	if len(lanes) == 0 {
+		return versions, nil
 	}
-	v.Known = err == nil
-	return v, err
+	where, args := s.among(versionsByKey, toRead, each(lanes, Lane.key), lanes[0].Group, lanes[0].Topic)
+	return versions, s.Rows(ctx, q, func(rows *sql.Rows) error {
+		var key string
+		var version uint64
+		err := rows.Scan(&key, &version)
+		versions[key] = version
+		return err
+	}, `SELECT partition_key, version FROM `+versionsByKey.from()+where, args...)
 }
 
 // eraseChecksum removes the checksum of an event, because it could confirm a guess of the payload.

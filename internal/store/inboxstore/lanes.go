@@ -8,6 +8,7 @@ import (
 	"math"
 	"math/rand/v2"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/ThreeDotsLabs/watermill/message"
@@ -34,35 +35,98 @@ const (
 	// and a lane would wait while others fail and become due again.
 	atOnce = `{sqlite 0}{postgres CAST('epoch' AS timestamptz)}{mysql NULL}`
 
-	noLease     = ofLane + ` AND (state = 'held' OR up_to = 0)`
-	releaseLane = `DELETE FROM seambus_held WHERE ` + noLease
-	holdLane    = `UPDATE seambus_held SET state = 'held', not_before = {none} WHERE ` + noLease
-	replayHeld  = `UPDATE seambus_held SET state = 'replay', up_to = 0, not_before = ` + atOnce + ` WHERE ` + ofLane + ` AND state = 'held'`
+	replayHeld = `UPDATE seambus_held SET state = 'replay', up_to = 0, not_before = ` + atOnce + ` WHERE ` + ofLane + ` AND state = 'held'`
 )
 
-// lockLane locks the row of a lane. It inserts a missing row as held, so settle must follow unless
+// All lanes of one call belong to one subscription, and there are at most [MaxSet].
+
+// lockLanes locks the rows of lanes. It inserts a missing row as held, so settle must follow unless
 // the lane is to stay held.
-func (s *Lanes) lockLane(ctx context.Context, tx *sql.Tx, l Lane) error {
-	_, err := s.Exec(ctx, tx, `INSERT INTO seambus_held (grp, topic, partition_key, state, since) VALUES ($1, $2, $3, 'held', {now})
-ON CONFLICT (grp, topic, partition_key) DO UPDATE SET touched = seambus_held.touched + 1`, l.Group, l.Topic, l.Key)
+func (s *Lanes) lockLanes(ctx context.Context, tx *sql.Tx, lanes ...Lane) error {
+	return s.lockAs(ctx, tx, `'held', {none}`, lanes)
+}
+
+// lockAs is lockLanes with the state and the time for missing rows.
+func (s *Lanes) lockAs(ctx context.Context, tx *sql.Tx, missing string, lanes []Lane) error {
+	text, args := insertRows(`INSERT INTO seambus_held (grp, topic, partition_key, since, state, not_before)`, `(?, ?, ?, {now}, `+missing+`)`,
+		` ON CONFLICT (grp, topic, partition_key) DO UPDATE SET touched = seambus_held.touched + 1`,
+		slices.Compact(slices.SortedFunc(slices.Values(lanes), Lane.Compare)), func(l Lane) []any { return []any{l.Group, l.Topic, l.Key} })
+	_, err := s.Exec(ctx, tx, text, args...)
 	return err
 }
 
-// settle derives the state of a locked lane from its first event. It leaves a lane with a lease to
-// [Lanes.EndReplay].
-func (s *Lanes) settle(ctx context.Context, tx *sql.Tx, l Lane) error {
-	var first State
-	text := holdLane
-	switch err := s.Row(ctx, tx, `SELECT state`+blocksLane+firstInLane, l.Group, l.Topic, l.Key).Scan(&first); {
-	case errors.Is(err, sql.ErrNoRows):
-		text = releaseLane
-	case err != nil:
-		return err
-	case Replay.AllowedIn(first):
-		text = replayHeld
+// The changes of a locked lane's row. All but the first begin an UPDATE.
+var (
+	release    = lanesByKey.deleteFrom()
+	updateLane = `UPDATE ` + lanesByKey.from() + ` SET `
+	hold       = updateLane + `state = 'held', up_to = 0, not_before = {none}`
+	dueFirst   = updateLane + `state = 'replay', up_to = 0, not_before = ` + atOnce
+	dueNow     = updateLane + `up_to = 0, not_before = {now}`
+)
+
+// front is the row of a lane, and its first event.
+type front struct {
+	First
+
+	key    string
+	replay bool
+	token  int64
+	waits  bool // for the end of a backfill, which makes the lane due
+}
+
+// update reads the fronts of locked lanes, and makes the change that choose returns for each. An empty
+// change does nothing.
+func (s *Lanes) update(ctx context.Context, tx *sql.Tx, lanes []Lane, choose func(front) string) error {
+	group, topic := lanes[0].Group, lanes[0].Topic
+	from, args := s.withFirst(`LEFT JOIN`, lanes)
+	changed := make(map[string][]string)
+	err := s.Rows(ctx, tx, func(rows *sql.Rows) error {
+		var f front
+		var waiting sql.NullString
+		if err := rows.Scan(&f.key, &f.replay, &f.token, &f.waits, &f.Sequence, &f.Revision, &f.State, &waiting); err != nil {
+			return err
+		}
+		w, _ := decodeWaiting(waiting, f.Revision) // the replay reports an unreadable column
+		f.Alone = w.Alone()
+		change := choose(f)
+		changed[change] = append(changed[change], f.key)
+		return nil
+	}, `SELECT lane, in_replay, token, coalesce(seq, 0) > `+replayedUpTo+`, coalesce(seq, 0), coalesce(revision, 0), coalesce(state, ''), waiting`+from, args...)
+	for _, change := range []string{release, hold, dueFirst, dueNow} {
+		if keys := changed[change]; len(keys) > 0 && err == nil {
+			where, args := s.among(lanesByKey, toRead, keys, group, topic)
+			_, err = s.Exec(ctx, tx, change+where, args...)
+		}
 	}
-	_, err := s.Exec(ctx, tx, text, l.Group, l.Topic, l.Key)
 	return err
+}
+
+// withFirst returns a FROM clause that joins the rows of lanes with their first events.
+func (s *Lanes) withFirst(join string, lanes []Lane) (string, []any) {
+	where, args := s.among(lanesByKey, toRead, each(lanes, Lane.key), lanes[0].Group, lanes[0].Topic)
+	return ` FROM (SELECT partition_key AS lane, state = 'replay' AS in_replay, up_to AS token, (SELECT seq` + blocksRow + firstInLane + `) AS head
+  FROM ` + lanesByKey.from() + where + ` LIMIT 1000) lanes ` + join + `
+{postgres LATERAL (SELECT * FROM seambus_parked WHERE seq = head} {noscan seq} {postgres LIMIT 1)} seambus_parked {mysql FORCE INDEX (PRIMARY)} ON seq = head`, args
+}
+
+// settle derives the state of locked lanes from their first events. It leaves a lane with a lease to
+// [Lanes.EndReplay]. ready has events that have just become ready. If such an event need not wait for
+// another one, its lane becomes due, although it may have waited for a later event.
+func (s *Lanes) settle(ctx context.Context, tx *sql.Tx, lanes []Lane, ready ...*Parked) error {
+	return s.update(ctx, tx, lanes, func(f front) string {
+		wakes := func(p *Parked) bool { return p.Sequence == f.Sequence || f.Alone && p.Lane == f.key }
+		switch {
+		case f.replay && f.token != 0:
+			return ""
+		case f.Sequence == 0:
+			return release
+		case f.replay && !Replay.AllowedIn(f.State):
+			return hold
+		case Replay.AllowedIn(f.State) && (!f.replay || slices.ContainsFunc(ready, wakes)):
+			return dueFirst
+		}
+		return ""
+	})
 }
 
 // LockHeld reports whether a lane is held. It locks the lane's row, so the answer stays true until
@@ -132,15 +196,30 @@ type Lease struct {
 	token int64
 }
 
-const ofLease = ofLane + ` AND state = 'replay' AND up_to = $4`
+const ofLease = ofLane + ` AND coalesce(state = 'replay', false) AND up_to = $4`
 
-// Lease reserves a due replay for this process for the time d. It returns false if another process
-// was faster. The row of a backfill gets no token, because its up_to has another meaning.
-func (s *Lanes) Lease(ctx context.Context, l Lane, d time.Duration) (Lease, bool, error) {
-	lease := Lease{l, rand.Int64() | 1}
-	mine, err := s.change(ctx, s.db, `UPDATE seambus_held SET not_before = {later $5}, up_to = CASE partition_key WHEN '' THEN up_to ELSE $4 END
-WHERE `+ofLane+` AND state = 'replay' AND `+isDue, l.Group, l.Topic, l.Key, lease.token, d.Microseconds())
-	return lease, mine, err
+// tokensOf returns the lanes of leases, and the token of each key.
+func tokensOf(leases []Lease) (lanes []Lane, tokens map[string]int64) {
+	tokens = make(map[string]int64)
+	for _, l := range leases {
+		lanes, tokens[l.Key] = append(lanes, l.Lane), l.token
+	}
+	return lanes, tokens
+}
+
+// Lease reserves due replays for this process for the time d. It returns no leases if other processes
+// were faster for all lanes. If they were faster for some, the leases of these lanes are lost from the
+// start. The row of a backfill gets no token, because its up_to has another meaning.
+func (s *Lanes) Lease(ctx context.Context, d time.Duration, lanes ...Lane) ([]Lease, error) {
+	token := rand.Int64() | 1
+	where, args := s.among(lanesByKey, toWrite, each(lanes, Lane.key), lanes[0].Group, lanes[0].Topic, token, d.Microseconds())
+	// coalesce hides the state from the index of due lanes, along which a plan would read all of them.
+	mine, err := s.change(ctx, s.db, updateLane+`not_before = {later $4}, up_to = CASE partition_key WHEN '' THEN up_to ELSE $3 END`+
+		where+` AND coalesce(state = 'replay' AND `+isDue+`, false)`, args...)
+	if err != nil || !mine {
+		return nil, err
+	}
+	return each(lanes, func(l Lane) Lease { return Lease{l, token} }), nil
 }
 
 // Renew makes a lease end after d. It does nothing if the lease is lost.
@@ -158,16 +237,63 @@ func (s *Lanes) Postpone(ctx context.Context, q dialect.Querier, l Lease, d time
 
 // These texts select the parked events that the rest of their lane waits for, and the first of them.
 // PostgreSQL accepts no index hints. With "=" it may read all events in the order of their numbers
-// until it finds one in the lane.
+// until it finds one in the lane. Without coalesce it would expect few events, and sort all of a lane.
 const (
 	blocksLane = ` FROM seambus_parked WHERE {sqlite ` + ofLane + `}{mysql ` + ofLane + `}
-  {postgres (partition_key, grp, topic) >= ($3, $1, $2) AND (partition_key, grp, topic) <= ($3, $1, $2)} AND (state IN ('held', 'ready', 'applying') OR holds = 1)`
+  {postgres (partition_key, grp, topic) >= ($3, $1, $2) AND (partition_key, grp, topic) <= ($3, $1, $2)}
+  AND coalesce(state IN ('held', 'ready', 'applying') OR holds = 1, false)`
 	firstInLane = ` ORDER BY partition_key, grp, topic, seq LIMIT 1`
 
 	inLeasedLane = `SELECT ` + parkedColumns + `, ` + dialect.ServerID + ofLeasedLane
 	ofLeasedLane = blocksLane + ` AND EXISTS (SELECT 1 FROM seambus_held WHERE ` + ofLease + `)
-  AND seq <= coalesce((SELECT up_to FROM seambus_held WHERE grp = $1 AND topic = $2 AND partition_key = ''), 9223372036854775807)`
+  AND seq{postgres  + 0} <= ` + replayedUpTo
+
+	// replayedUpTo is the highest sequence that a running backfill lets a replay deliver.
+	replayedUpTo = `coalesce((SELECT up_to FROM seambus_held WHERE grp = $1 AND topic = $2 AND partition_key = ''), 9223372036854775807)`
 )
+
+// blocksRow is blocksLane for a row of seambus_held. With a parameter beside its columns, MariaDB would sort the lane.
+var blocksRow = strings.NewReplacer("$1", "seambus_held.grp", "$2", "seambus_held.topic", "$3", "seambus_held.partition_key",
+	"seambus_parked", "seambus_parked {index seambus_parked_key}").Replace(blocksLane)
+
+// Head is the first event of a lane, as [Lanes.Heads] reads it.
+type Head struct {
+	Parked
+
+	// Partial is true if the event is large or cannot be decoded. [Lanes.Head] then returns the
+	// whole event, or the error.
+	Partial bool
+}
+
+// headColumns leaves out large payloads, because hundreds of heads may wait in memory. A lane with a
+// lease has no due time.
+var headColumns = strings.NewReplacer("payload", "CASE WHEN length(payload) <= 32768 THEN payload END", laneDue, "NULL").Replace(parkedColumns)
+
+// Heads is [Lanes.Head] for several lanes. It returns the events by the keys of their lanes. If limits
+// is false, it does not read the tables of backfills, and sets no [Parked.Exempt].
+func (s *Lanes) Heads(ctx context.Context, leases []Lease, limits bool) (map[string]*Head, error) {
+	lanes, tokens := tokensOf(leases)
+	from, args := s.withFirst(`{sqlite CROSS JOIN}{postgres JOIN}{mysql STRAIGHT_JOIN}`, lanes)
+	exempt := `false`
+	if limits {
+		exempt = isExempt
+	}
+	heads := make(map[string]*Head)
+	return heads, s.Rows(ctx, s.db, func(rows *sql.Rows) (err error) {
+		var h Head
+		var server, token int64
+		var size int
+		var exempt bool
+		if h.Parked, err = scanParked(withMore{rows, []any{&server, &exempt, &size, &token}}); err != nil && h.Message == nil {
+			return err
+		}
+		h.Server, h.Exempt, h.Partial = server, exempt, err != nil || len(h.Message.Payload) < size
+		if token == tokens[h.Lane] {
+			heads[h.Lane] = &h
+		}
+		return nil
+	}, `SELECT `+headColumns+`, `+dialect.ServerID+`, `+exempt+`, length(payload), token`+from+` WHERE in_replay AND head <= `+replayedUpTo, args...)
+}
 
 // Head returns the first event in a lane that the rest of the lane waits for. It returns false if
 // the lane has no such event, or if the lease is lost. While a backfill runs, it returns no live events.
@@ -248,29 +374,30 @@ func (s *Lanes) At(ctx context.Context, l Lease, at Place) (p Parked, ok bool, e
 
 func scanWithServer(row interface{ Scan(dest ...any) error }) (Parked, error) {
 	var server int64
-	p, err := scanParked(withServer{row, &server})
+	p, err := scanParked(withMore{row, []any{&server}})
 	p.Server = server
 	return p, err
 }
 
-// EndReplay gives a lease back, and releases or holds the lane. If an event was parked or redriven
-// meanwhile, the replay is due again at once. EndReplay does nothing if the lease is lost.
-func (s *Lanes) EndReplay(ctx context.Context, tx *sql.Tx, l Lease) error {
-	mine, err := s.change(ctx, tx, `UPDATE seambus_held SET up_to = 0, not_before = {now} WHERE `+ofLease, l.Group, l.Topic, l.Key, l.token)
-	if err != nil || !mine {
+// EndReplay gives leases back, and releases or holds their lanes. If a lane still has an event to replay,
+// it is due again at once. EndReplay does nothing for a lease that is lost.
+func (s *Lanes) EndReplay(ctx context.Context, tx *sql.Tx, leases ...Lease) error {
+	lanes, tokens := tokensOf(leases)
+	where, args := s.among(lanesByKey, toWrite, each(lanes, Lane.key), lanes[0].Group, lanes[0].Topic)
+	if _, err := s.Exec(ctx, tx, updateLane+`touched = touched + 1`+where, args...); err != nil {
 		return err
 	}
-	var waits bool // for the end of a backfill, which makes the lane due
-	err = s.Row(ctx, tx, `SELECT EXISTS (SELECT 1 FROM seambus_held WHERE grp = $1 AND topic = $2 AND partition_key = ''
-  AND up_to < (SELECT seq`+blocksLane+firstInLane+`))`, l.Group, l.Topic, l.Key).Scan(&waits)
-	if err != nil {
-		return err
-	}
-	if waits {
-		_, err = s.Exec(ctx, tx, holdLane, l.Group, l.Topic, l.Key)
-		return err
-	}
-	return s.settle(ctx, tx, l.Lane)
+	return s.update(ctx, tx, lanes, func(f front) string {
+		switch {
+		case !f.replay || f.token != tokens[f.key]:
+			return ""
+		case f.Sequence == 0:
+			return release
+		case f.waits || !Replay.AllowedIn(f.State):
+			return hold
+		}
+		return dueNow
+	})
 }
 
 // ReplayStuck makes the lanes due that are held without a dead letter or a backfill. Old tables
@@ -319,7 +446,7 @@ func (s *Lanes) holdForPast(ctx context.Context, tx *sql.Tx, l Lane) (held bool,
 		return false, nil
 	}
 	if err == nil {
-		err = s.lockLane(ctx, tx, l)
+		err = s.lockLanes(ctx, tx, l)
 	}
 	return held, err
 }

@@ -53,10 +53,10 @@ func (s *database) CheckServer(ctx context.Context, tx *sql.Tx, server int64) er
 	return failover.ErrOtherServer
 }
 
-// withServer is a row that has the server as one more column.
-type withServer struct {
-	row    interface{ Scan(dest ...any) error }
-	server *int64
+// withMore is a row that has further columns.
+type withMore struct {
+	row  interface{ Scan(dest ...any) error }
+	more []any
 }
 
-func (w withServer) Scan(dest ...any) error { return w.row.Scan(append(dest, w.server)...) }
+func (w withMore) Scan(dest ...any) error { return w.row.Scan(append(dest, w.more...)...) }

@@ -112,7 +112,7 @@ func (c Change) allowed() string {
 // Keep is a part of their transaction.
 // Park and AddPast leave out the first, because they only add the event to a queue, and its replay
 // locks the id. So does DelayParked, which leaves the event in its queue.
-// The other changes of one event call [ParkedEvents.Change].
+// The other changes of one event call [ParkedEvents.Change]. Orders about letters call [ParkedEvents.ChangeAll].
 
 // Record is what the inbox knows about an event.
 type Record struct {
@@ -120,17 +120,19 @@ type Record struct {
 	// Sequence and Lane are those of the parked event. They are zero if the event is not parked.
 	Sequence int64
 	Lane     string
+	// HasID is true if the event's id is stored.
+	HasID bool
 }
 
 // Change locks the event of p for c, and calls write with the event's record. write must ask the
 // table whether its change is allowed. Then Change derives the state of the lane from its events.
 // The transaction must have [Store.OwnLevel].
 func (s *ParkedEvents) Change(ctx context.Context, tx *sql.Tx, p *Parked, c Change, write func(Record) error) error {
-	if err := s.lockID(ctx, tx, p.Event(), c.To()); err != nil {
+	if err := s.lockIDs(ctx, tx, c.To(), p.Event()); err != nil {
 		return err
 	}
 	lanes := []Lane{p.In()}
-	if err := s.lanes.lockLane(ctx, tx, lanes[0]); err != nil {
+	if err := s.lanes.lockLanes(ctx, tx, lanes[0]); err != nil {
 		return err
 	}
 	r, err := s.find(ctx, tx, p.Event(), "")
@@ -139,17 +141,15 @@ func (s *ParkedEvents) Change(ctx context.Context, tx *sql.Tx, p *Parked, c Chan
 	}
 	if r.Sequence != 0 && r.Lane != p.Lane { // a decoder has given the parked event another key
 		lanes = append(lanes, Lane{p.Group, p.Topic, r.Lane})
-		if err := s.lanes.lockLane(ctx, tx, lanes[1]); err != nil {
+		if err := s.lanes.lockLanes(ctx, tx, lanes[1]); err != nil {
 			return err
 		}
 	}
 	if err := write(r); err != nil {
 		return err
 	}
-	for _, l := range lanes {
-		if err := s.lanes.settle(ctx, tx, l); err != nil {
-			return err
-		}
+	if err := s.lanes.settle(ctx, tx, lanes); err != nil {
+		return err
 	}
 	if c == GiveUpNow { // no replay has seen this letter
 		return s.lanes.Reconsider(ctx, tx, lanes[0])
@@ -157,10 +157,29 @@ func (s *ParkedEvents) Change(ctx context.Context, tx *sql.Tx, p *Parked, c Chan
 	return nil
 }
 
-// lockID waits for a transaction that handles e, and makes later ones wait. It inserts the id and
-// deletes it again; the lock stays. The row must not stay, because it would say that the event
+// ChangeAll is [ParkedEvents.Change] for at most [MaxSet] listed events of one subscription. write reads their
+// records with [ParkedEvents.Records].
+func (s *ParkedEvents) ChangeAll(ctx context.Context, tx *sql.Tx, listed []*Parked, c Change, write func() error) error {
+	if err := s.lockIDs(ctx, tx, c.To(), each(listed, (*Parked).Event)...); err != nil {
+		return err
+	}
+	lanes := each(listed, (*Parked).In)
+	if err := s.lanes.lockLanes(ctx, tx, lanes...); err != nil {
+		return err
+	}
+	if err := write(); err != nil {
+		return err
+	}
+	if !Replay.AllowedIn(c.To()) {
+		listed = nil
+	}
+	return s.lanes.settle(ctx, tx, lanes, listed...)
+}
+
+// lockIDs waits for the transactions that handle the events, and makes later ones wait. It inserts the
+// ids and deletes them again; the locks stay. A row must not stay, because it would say that the event
 // is handled.
-func (s *ParkedEvents) lockID(ctx context.Context, tx *sql.Tx, e Event, to State) error {
+func (s *ParkedEvents) lockIDs(ctx context.Context, tx *sql.Tx, to State, events ...Event) error {
 	switch {
 	case !s.Shared(): // the lock on the lane locks the whole database
 		return nil
@@ -168,12 +187,42 @@ func (s *ParkedEvents) lockID(ctx context.Context, tx *sql.Tx, e Event, to State
 		// It is enough to wait, because a replay follows. If the replay found a deleted id, InnoDB
 		// would also lock the ids beside it while the handler runs. See also [Delays.Overtook].
 		// The result must be read: with MariaDB, the driver's Exec of a prepared SELECT never returns.
-		return s.Row(ctx, tx, `SELECT count(*) FROM seambus_inbox WHERE `+isEvent+` FOR UPDATE`, e.Group, e.Source, e.ID, e.Topic).Scan(new(int))
+		return s.ids.bySource(events, func(where string, args []any) error {
+			return s.Row(ctx, tx, `SELECT count(*) FROM `+idsOfSource.from()+where+` FOR UPDATE`, args...).Scan(new(int))
+		})
 	}
-	if inserted, err := s.ids.insertID(ctx, tx, e, 0); err != nil || !inserted {
+	marked := each(events, func(e Event) Event { e.Place = -1; return e }) // no other id has this place
+	if inserted, err := s.ids.insertUnhandled(ctx, tx, marked); err != nil || !inserted {
 		return err
 	}
-	return s.ids.deleteID(ctx, tx, e)
+	return s.ids.bySource(events, func(where string, args []any) error {
+		_, err := s.Exec(ctx, tx, idsOfSource.deleteFrom()+where+` AND place = -1`, args...)
+		return err
+	})
+}
+
+// Records returns the record of each listed event of one subscription. An event that has left its
+// sequence or its lane has a zero record.
+func (s *ParkedEvents) Records(ctx context.Context, tx *sql.Tx, listed []*Parked) ([]Record, error) {
+	stored, err := s.ids.stored(ctx, tx, each(listed, (*Parked).Event))
+	if err != nil {
+		return nil, err
+	}
+	sequences, records := each(listed, (*Parked).sequence), make([]Record, len(listed))
+	return records, s.Rows(ctx, tx, func(rows *sql.Rows) error {
+		var r Record
+		var in Lane
+		var source, id string
+		if err := rows.Scan(&r.Sequence, &r.State, &in.Group, &in.Topic, &in.Key, &source, &id); err != nil {
+			return err
+		}
+		i := slices.Index(sequences, r.Sequence)
+		if p := listed[i]; in == p.In() && id == p.ID && (source == p.Source || source == sourceFor(p.Source, p.Topic)) {
+			r.Lane, r.HasID = in.Key, stored[[2]string{p.Source, p.ID}]
+			records[i] = r.withID()
+		}
+		return nil
+	}, `SELECT seq, state, grp, topic, partition_key, source, event_id FROM seambus_parked WHERE seq {in $1} {noscan seq}`, dialect.List(sequences))
 }
 
 // Find returns the record of an event. It takes no lock, unless a handler's transaction needs one to
@@ -183,18 +232,22 @@ func (s *ParkedEvents) Find(ctx context.Context, tx *sql.Tx, e Event) (Record, e
 }
 
 func (s *ParkedEvents) find(ctx context.Context, q dialect.Querier, e Event, lock string) (r Record, err error) {
-	var handled bool
 	err = s.Row(ctx, q, `SELECT EXISTS (SELECT 1 FROM seambus_inbox i WHERE i.grp = $1 AND i.topic = $2 AND i.event_id = $3 AND i.source = $4`+lock+`),
   coalesce(state, 'new'), coalesce(seq, 0), coalesce(partition_key, '')
-FROM (SELECT 1 AS one) one LEFT JOIN seambus_parked ON `+isParkedEvent+lock, e.rowArgs()...).Scan(&handled, &r.State, &r.Sequence, &r.Lane)
+FROM (SELECT 1 AS one) one LEFT JOIN seambus_parked ON `+isParkedEvent+lock, e.rowArgs()...).Scan(&r.HasID, &r.State, &r.Sequence, &r.Lane)
+	return r.withID(), err
+}
+
+// withID turns the state of the parked row into that of the event.
+func (r Record) withID() Record {
 	switch {
-	case !handled && r.State == StateStale:
+	case !r.HasID && r.State == StateStale:
 		r.State = StateStaleForgotten
-	case !handled, r.State == StateDiscarded, r.State == StateStale, r.State == StateApplying: // here an id does not mean an effect
+	case !r.HasID, r.State == StateDiscarded, r.State == StateStale, r.State == StateApplying: // here an id does not mean an effect
 	case r.State == StateDead:
 		r.State = StateHandledAndDead
 	default: // if a copy still waits, its replay drops it
 		r.State = StateHandled
 	}
-	return r, err
+	return r
 }

@@ -45,7 +45,7 @@ func TestDiscardAndBackfillOfAMessageWithoutAKeyTakeTurns(t *testing.T) {
 				func(tx *sql.Tx) error {
 					return s.Parked.Change(ctx, tx, letter, store.Discard, func(r store.Record) error {
 						letter.Sequence = r.Sequence
-						return s.Parked.Decide(ctx, tx, letter, store.Discard)
+						return s.Parked.Decide(ctx, tx, store.Discard, letter)
 					})
 				},
 			}

@@ -56,8 +56,8 @@
 
 - promise: No key stays held unless it has a dead letter.
   file: internal/store/inboxstore/states.go
-  old: if err := s.lanes.settle(ctx, tx, l); err != nil {
-  new: if err := s.lanes.lockLane(ctx, tx, l); err != nil {
+  old: return s.lanes.settle(ctx, tx, lanes, listed...)
+  new: return nil
   package: bus
   test: TestDiscardedLetterHoldsNoKey
 

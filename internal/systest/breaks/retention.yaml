@@ -28,7 +28,7 @@
 
 - promise: A redrive refuses a letter that is older than the ids.
   file: inbox/redrive.go
-  old: 's.overtaken || p.Time.Before(keptFrom)'
-  new: 's.overtaken && p.Time.Before(keptFrom)'
+  old: '|| tooOld ||'
+  new: '|| tooOld && false ||'
   package: inbox
   test: TestRedriveRefusesALetterThatIsOlderThanTheIDsUnlessItHoldsItsKey

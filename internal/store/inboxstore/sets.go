@@ -1,0 +1,102 @@
+package inboxstore
+
+import (
+	"fmt"
+	"math/bits"
+	"slices"
+	"strings"
+
+	"github.com/seambus/seambus/internal/db/dialect"
+)
+
+// MaxSet is the most lanes or events that one call may name. With more values in a condition, MySQL
+// may read a whole index.
+const MaxSet = 128
+
+// lookup is an index by which a statement finds a set of rows.
+type lookup struct {
+	table, index string
+	// fixed has the conditions that all rows share, and column is the column in which they differ.
+	fixed, column string
+	number        string // any column for {noscan}
+}
+
+const ofSubscription = `grp = $1 AND topic = $2 AND `
+
+var (
+	lanesByKey    = lookup{"seambus_held", "PRIMARY", ofSubscription, "partition_key", "touched"}
+	versionsByKey = lookup{"seambus_versions", "PRIMARY", ofSubscription, "partition_key", "version"}
+	idsOfSource   = lookup{"seambus_inbox", "seambus_inbox_event", ofSubscription + `source = $3 AND `, "event_id", "seq"}
+	parkedByID    = lookup{"seambus_parked", "seambus_parked_id", "", "event_id", "seq"}
+)
+
+// from returns the table for FROM or UPDATE. Without the hint MySQL would scan a small table, and wait
+// for the locks of other rows.
+func (l lookup) from() string { return l.table + ` {mysql FORCE INDEX (` + l.index + `)}` }
+
+// deleteFrom returns the start of a DELETE. MySQL accepts a hint only in this form.
+func (l lookup) deleteFrom() string { return `DELETE {mysql ` + l.table + `} FROM ` + l.from() }
+
+// Whether a statement locks the rows of its set.
+const (
+	toRead  = ` OFFSET 0` // keeps PostgreSQL from merging the subquery
+	toWrite = ` FOR NO KEY UPDATE`
+)
+
+// among returns the WHERE clause for the rows with these values, and adds the values to args. It locks
+// rows in the order of the values' bytes, which is that of [Lane.Compare].
+//
+// For IN, PostgreSQL would read all rows of the subscription until the table has statistics. So it looks
+// up each value, and the statement uses the rows' addresses. If another transaction changes a row
+// meanwhile, the statement locks that row but skips it. So lock the rows first if each one must change.
+func (s *database) among(l lookup, purpose string, values []string, args ...any) (string, []any) {
+	values = slices.Compact(slices.Sorted(slices.Values(values)))
+	list := make([]string, 1<<bits.Len(uint(len(values)-1))) // so that there are few different texts
+	for i := range list {
+		args = append(args, values[min(i, len(values)-1)])
+		list[i] = fmt.Sprint("$", len(args))
+	}
+	where, noscan, all := ` WHERE `+l.fixed+l.column, ` {noscan `+l.number+`}`, strings.Join(list, ", ")
+	switch {
+	case len(list) == 1:
+		return where + ` = ` + all + noscan, args
+	case s.Name() != dialect.Postgres:
+		return where + ` IN (` + all + `)`, args
+	}
+	return ` WHERE ctid = ANY (ARRAY(SELECT r.ctid FROM unnest(CAST(ARRAY[` + all + `] AS text[])) AS wanted,
+  LATERAL (SELECT ctid FROM ` + l.table + where + ` = wanted` + noscan + purpose + `) r))` + noscan, args
+}
+
+// insertRows returns an INSERT with one row for each element. row has a question mark for each value.
+func insertRows[T any](start, row, end string, all []T, values func(T) []any) (string, []any) {
+	q := new(dialect.Query)
+	before := start + ` VALUES `
+	for _, one := range all {
+		q.Add(before+row, values(one)...)
+		before = `, `
+	}
+	return q.String() + end, q.Args
+}
+
+// each returns the result of of for each element.
+func each[From, To any](all []From, of func(From) To) []To {
+	results := make([]To, len(all))
+	for i, one := range all {
+		results[i] = of(one)
+	}
+	return results
+}
+
+// forEach calls do for each element, until one call fails.
+func forEach[T any](all []T, do func(T) error) error {
+	for _, one := range all {
+		if err := do(one); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (l Lane) key() string { return l.Key }
+
+func (p *Parked) sequence() int64 { return p.Sequence }

@@ -1,0 +1,41 @@
+- promise: A redrive does not read the ids of other keys.
+  file: internal/store/inboxstore/parked.go
+  old: 'seambus_inbox i {index seambus_inbox_key}'
+  new: 'seambus_inbox i {sqlite NOT INDEXED}'
+  package: inbox
+  test: TestOrdersDoNotReadTheIDsOfOtherKeys/sqlite
+
+- promise: An order changes many letters with each statement.
+  file: inbox/redrive.go
+  old: 'len(set) < store.MaxSet'
+  new: 'len(set) < 1'
+  package: inbox
+  test: TestOrdersAndBackfillsNeedNoStatementForEachEvent/sqlite
+
+- promise: A replay with quick handlers leases many keys at once.
+  file: inbox/internal/replay/line.go
+  old: '= 2 * inboxstore.MaxSet'
+  new: '= 0'
+  package: inbox
+  test: TestReplayLeasesManyKeysOnlyWhileItsHandlersAreQuick
+
+- promise: A replay whose handlers hang gives its other keys back.
+  file: inbox/internal/replay/line.go
+  old: '|| k.late ||'
+  new: '||'
+  package: inbox
+  test: TestReplayLeasesManyKeysOnlyWhileItsHandlersAreQuick
+
+- promise: A large stored event reaches its handler whole.
+  file: inbox/internal/replay/key.go
+  old: 'if first.Partial {'
+  new: 'if false {'
+  package: inbox
+  test: TestLargeOrDamagedEventDoesNotAffectTheOtherKeys/sqlite
+
+- promise: A batch claims stored events with one statement.
+  file: inbox/batch.go
+  old: ' && !h.plainParked()'
+  new: ''
+  package: inbox
+  test: TestBatchClaimsStoredEventsTogether/postgres
