@@ -17,6 +17,7 @@ import (
 	"github.com/seambus/seambus/config/pgxdb"
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/transport/kafka"
+	"github.com/seambus/seambus/transport/memory"
 	"github.com/seambus/seambus/transport/nats"
 	"github.com/seambus/seambus/transport/rabbitmq"
 	"github.com/seambus/seambus/transport/sqllog"
@@ -76,9 +77,9 @@ func (v service) start(ctx context.Context, s *shop) (path, error) {
 }
 
 // openApp opens Seambus as the guide recommends.
-func openApp(ctx context.Context, d *stand.Database, transport string) (*seambus.App, error) {
+func openApp(ctx context.Context, d *stand.Database, transport string, more ...config.Option) (*seambus.App, error) {
 	pools := pgxdb.WithPools(func(c *pgxpool.Config) { d.UseLink(c.ConnConfig) })
-	return openFile(ctx, fmt.Sprintf(serviceFile, transport, d.URL()), pools)
+	return openFile(ctx, fmt.Sprintf(serviceFile, transport, d.URL()), append(more, pools)...)
 }
 
 // openFile opens Seambus with a configuration file that has this text.
@@ -92,7 +93,7 @@ func openFile(ctx context.Context, text string, opts ...config.Option) (*seambus
 	if err := errors.Join(err, file.Close()); err != nil {
 		return nil, err
 	}
-	drivers := config.WithDrivers(sqllog.Driver, kafka.Driver, nats.Driver, rabbitmq.Driver, sqs.Driver)
+	drivers := config.WithDrivers(sqllog.Driver, kafka.Driver, memory.Driver, nats.Driver, rabbitmq.Driver, sqs.Driver)
 	return seambus.Open(ctx, file.Name(), append(opts, drivers, config.WithEnvironment(stand.Environment()))...)
 }
 

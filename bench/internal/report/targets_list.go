@@ -94,6 +94,9 @@ func backlogTargets() []target {
 	large := func(side string) figure {
 		return figure{experiment: "large-backlog", side: side + ", 200 kB", metric: frame.RSS}
 	}
+	behindIDs := func(database string) figure {
+		return figure{experiment: "recovery-ids", side: database + ", many ids", metric: "ms/redrive"}
+	}
 	return []target{
 		{text: "Peak memory behind 20,000 events of 20 kB on `sql`, MiB", figure: peak("seambus, sql, large"), most: 160},
 		{text: "The same relative to River", figure: peak("seambus, sql, large").over("river, large")},
@@ -111,5 +114,11 @@ func backlogTargets() []target {
 		{text: "The same on RabbitMQ, MiB", figure: large("seambus, RabbitMQ"), most: 160},
 		{text: "A saga's rate on a backlog, relative to `Handle`", figure: rate("backlog-saga", "saga").over("Handle"), least: 0.75},
 		{text: "The same with a deadline for each instance", figure: rate("backlog-saga", "saga with deadlines").over("Handle"), least: 0.5},
+		{text: "A redrive until its events are handled, relative to a live backlog", figure: rate("recovery-redrive", "redrive, letters").over("live, letters"), least: 0.6},
+		{text: "The same with events held behind the letters", figure: rate("recovery-redrive", "redrive, held events").over("live, held events"), least: 0.6},
+		{text: "A backfill, relative to a live backlog", figure: rate("recovery-backfill", "backfill").over("live"), least: 0.7},
+		{text: "A redrive behind a million ids on PostgreSQL, ms for each letter", figure: behindIDs("postgres"), most: 2},
+		{text: "The same on MariaDB", figure: behindIDs("mariadb"), most: 2},
+		{text: "The same on SQLite", figure: behindIDs("sqlite"), most: 2},
 	}
 }
