@@ -88,11 +88,11 @@ func (s *site) has(page string, wants ...string) {
 }
 
 var (
-	inputs = regexp.MustCompile(`<input type="hidden" name="([^"]+)" value="([^"]*)">`)
+	inputs = regexp.MustCompile(`<input (?:type="hidden" )?name="([^"]+)" value="([^"]*)"`)
 	links  = regexp.MustCompile(`href="(cause[^"]+)"`)
 )
 
-// form returns the hidden fields of a page's last form.
+// form returns the hidden fields and the texts of a page's last form.
 func form(page string) url.Values {
 	v := url.Values{}
 	page = page[strings.LastIndex(page, "<form "):]

@@ -131,6 +131,7 @@ func TestListHasANextPageOnlyIfALetterIsThere(t *testing.T) {
 	s.has(s.get(http.StatusOK, "letters?from=50"), "1 to 50 of 50 dead letters")
 	s.Die("last", "", "no warehouse")
 	s.has(s.firstCause(), `value="50">Next page`)
+	s.has(s.get(http.StatusOK, "letters?show=1&upto=50"), "1 to 50 of 51 dead letters")
 	s.has(s.get(http.StatusOK, "letters?from=50"), "51 to 51 of 51 dead letters", `value="0">Previous page`, `href="event?id=last"`)
 }
 

@@ -66,7 +66,7 @@ func (q *request) selection() (sel selection, err error) {
 		}
 	}
 	for name, at := range sel.times() {
-		if *at, err = input.Time(strings.TrimSpace(q.FormValue(name)), time.Now()); err != nil {
+		if *at, err = input.Time(strings.TrimSpace(q.FormValue(name)), time.Now().Truncate(time.Second)); err != nil {
 			return sel, wrong("%s: %v.", name, err)
 		}
 	}

@@ -98,7 +98,7 @@ func TestBrowserFitsWordsIntoTheirColumns(t *testing.T) {
 	for _, link := range []string{
 		"", "subscription?group=shipping&topic=orders", "subscription?topic=orders&group=shippig", "dead", "cause?id=" + dead[0].Cause, "waiting", "scheduled", "stale", "sagas", "verify", "audit",
 		strings.Replace(consoletest.ScheduleLink, "s=&", "s=warehouse&", 1),
-		"letters?error=maps&since=2h", "letters?state=held", "confirm?state=stale&action=redrive",
+		"letters?error=maps&since=2h", "letters?state=held", "letters?state=discarded", "confirm?state=stale&action=redrive",
 		"event?id=dead-0", "key?key=order-1", "search?q=order-1", "search?q=currency", "confirm?action=discard&upto=99&cause=" + dead[0].Cause,
 	} {
 		b.run(chromedp.Navigate(s.URL + link))

@@ -123,9 +123,16 @@ func TestBrowserNamesTheLetterThatItDiscards(t *testing.T) {
 	wantIDs(t, s, inbox.StateDiscarded, "e1")
 }
 
+func TestBrowserFollowsAFieldThatWasFilledInButNotShown(t *testing.T) {
+	s, b := withLetters(t, 3)
+	b.run(chromedp.Click(`.narrowing summary`), chromedp.SendKeys(`.narrow [name=key]`, "1"), chromedp.Click(`button[value=discard]`))
+	b.carryOut("1 dead letter")
+	wantIDs(t, s, inbox.StateDead, "e0 e2")
+}
+
 func TestBrowserNarrowsAList(t *testing.T) {
 	s, b := withLetters(t, 3)
-	b.run(chromedp.Click(`#narrow summary`), chromedp.SendKeys(`.narrow [name=key]`, "2"), chromedp.SendKeys(`.narrow [name=since]`, "1h\r"))
+	b.run(chromedp.Click(`.narrowing summary`), chromedp.SendKeys(`.narrow [name=key]`, "2"), chromedp.SendKeys(`.narrow [name=since]`, "1h\r"))
 	b.shows(".position", "1 to 1 of 1")
 	b.run(chromedp.Click(`button[value=discard]`))
 	b.carryOut("1 dead letter")
