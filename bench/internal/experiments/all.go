@@ -45,6 +45,7 @@ func All() []frame.Experiment {
 		plan(largeBacklog(), 1, 40),
 		plan(largePath(), 3, 25),
 		plan(bareClients(), 3, 25),
+		plan(manyLetters(), 1, 35),
 		plan(ordinaryIdle(), 1, 195), // after all rates, because the server writes its large table for a long time
 		plan(watchIdle(), 1, 18),
 		plan(oldSnapshot(), 1, 18),

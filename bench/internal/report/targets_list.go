@@ -76,6 +76,11 @@ func otherTargets() []target {
 		{text: "Bytes allocated for such an event", figure: figure{experiment: "large-path", side: "seambus", metric: frame.Bytes}, most: 1.2e6, cause: copies},
 		{text: "NATS with 16 publishers, relative to nats.go", figure: rate("bare-clients", "seambus, NATS").over("nats.go"), least: 0.7, cause: envelope},
 		{text: "RabbitMQ with 16 publishers, relative to amqp091", figure: rate("bare-clients", "seambus, RabbitMQ").over("amqp091"), least: 0.7, cause: envelope + ", and each concurrent call has its own channel"},
+	letters := func(side string) figure { return figure{experiment: "letters", side: side, metric: frame.Max} }
+	return []target{
+		{text: "Slowest step of a narrowed redrive in the console among 100,000 dead letters on PostgreSQL, ms", figure: letters(frame.Postgres), most: 1000},
+		{text: "The same on MariaDB", figure: letters(frame.MariaDB), most: 1000},
+		{text: "The same on SQLite", figure: letters("sqlite"), most: 1000},
 		{text: "Round trips for an event on MariaDB", figure: figures["mariadb.trips"], most: 9},
 		{text: "Blocks that an idle relay reads beside an old snapshot, relative to none", figure: figures["snapshot.old/none"], most: 1.5},
 		{text: "Whole path through Kafka, 2 ms handler, `Send` and `Writes` relative to Watermill", figure: figures["kafka.writes/watermill"]},
