@@ -64,6 +64,7 @@ func otherTargets() []target {
 		copies   = "the codec allocates a payload twice, and the driver copies it twice for each of two writes and two reads"
 		envelope = "each event has nine headers, and passes the lanes, the router and the check for duplicates"
 	)
+	letters := func(side string) figure { return figure{experiment: "letters", side: side, metric: frame.Max} }
 	return []target{
 		{text: "A bulk of 20,000 with `Record`, relative to River's `InsertManyFast`", figure: rate("bulk", "Record").over(river), least: 0.8},
 		{text: "A bulk of `RecordAt`, relative to `Record`", figure: rate("bulk", "RecordAt").over("Record"), least: 0.8},
@@ -76,8 +77,6 @@ func otherTargets() []target {
 		{text: "Bytes allocated for such an event", figure: figure{experiment: "large-path", side: "seambus", metric: frame.Bytes}, most: 1.2e6, cause: copies},
 		{text: "NATS with 16 publishers, relative to nats.go", figure: rate("bare-clients", "seambus, NATS").over("nats.go"), least: 0.7, cause: envelope},
 		{text: "RabbitMQ with 16 publishers, relative to amqp091", figure: rate("bare-clients", "seambus, RabbitMQ").over("amqp091"), least: 0.7, cause: envelope + ", and each concurrent call has its own channel"},
-	letters := func(side string) figure { return figure{experiment: "letters", side: side, metric: frame.Max} }
-	return []target{
 		{text: "Slowest step of a narrowed redrive in the console among 100,000 dead letters on PostgreSQL, ms", figure: letters(frame.Postgres), most: 1000},
 		{text: "The same on MariaDB", figure: letters(frame.MariaDB), most: 1000},
 		{text: "The same on SQLite", figure: letters("sqlite"), most: 1000},
