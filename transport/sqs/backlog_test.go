@@ -3,12 +3,16 @@ package sqs_test
 import (
 	"context"
 	"fmt"
+	"maps"
+	"runtime"
 	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
+	"unsafe"
+	"weak"
 
 	"github.com/ThreeDotsLabs/watermill/message"
 	awssqs "github.com/aws/aws-sdk-go-v2/service/sqs"
@@ -74,6 +78,7 @@ type metered struct {
 
 	body     *string
 	received atomic.Int64
+	answers  atomic.Int64 // with messages
 	groups   sync.Map
 }
 
@@ -83,6 +88,7 @@ func (c *metered) ReceiveMessage(ctx context.Context, in *awssqs.ReceiveMessageI
 		return nil, err
 	}
 	c.received.Add(int64(len(out.Messages)))
+	c.answers.Add(int64(min(1, len(out.Messages))))
 	for i, m := range out.Messages {
 		c.groups.Store(m.Attributes["MessageGroupId"], true)
 		if c.body != nil {
@@ -166,6 +172,66 @@ func TestWorkersThatWaitForAConnectionGetNoLargeMessages(t *testing.T) {
 		if n := b.received.Load(); n < handlers || n > handlers+10 {
 			t.Errorf("the member has %d messages for %d handlers", n, handlers)
 		}
+	})
+}
+
+func TestOnlyTheFirstAnswerHasManyLargeMessages(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		b := &metered{Broker: backlog(t, 40, 1), body: new(strings.Repeat("x", 200_000))}
+		join(t, open(t, b), 64)
+		await.Virtual(time.Second)
+		if b.received.Load() != 40 || b.answers.Load() != 1+10 {
+			t.Errorf("%d messages came in %d answers, want ten in the first and three in each other", b.received.Load(), b.answers.Load())
+		}
+	})
+}
+
+// sharedTexts puts all texts of an answer into one block, as the SDK does.
+type sharedTexts struct {
+	*fakeaws.Broker
+
+	block atomic.Pointer[weak.Pointer[byte]]
+}
+
+func (c *sharedTexts) ReceiveMessage(ctx context.Context, in *awssqs.ReceiveMessageInput, opts ...func(*awssqs.Options)) (*awssqs.ReceiveMessageOutput, error) {
+	out, err := c.Broker.ReceiveMessage(ctx, in, opts...)
+	if err != nil || len(out.Messages) == 0 {
+		return out, err
+	}
+	var block strings.Builder
+	block.Grow(1 << 20)
+	share := func(text *string) *string {
+		block.WriteString(*text)
+		return new(block.String()[block.Len()-len(*text):])
+	}
+	m := &out.Messages[0]
+	m.MessageId, m.ReceiptHandle, m.Body = share(m.MessageId), share(m.ReceiptHandle), share(m.Body)
+	m.Attributes, m.MessageAttributes = maps.Clone(m.Attributes), maps.Clone(m.MessageAttributes)
+	for name, value := range m.Attributes {
+		m.Attributes[name] = *share(&value)
+	}
+	for name, a := range m.MessageAttributes {
+		if a.StringValue != nil {
+			a.StringValue = share(a.StringValue)
+		}
+		m.MessageAttributes[*share(&name)] = a
+	}
+	c.block.Store(new(weak.Make(unsafe.StringData(block.String()))))
+	return out, nil
+}
+
+func TestHeldMessageDoesNotKeepItsAnswerInMemory(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		b := &sharedTexts{Broker: backlog(t, 1, 1)}
+		_, msgs := join(t, open(t, b), 1)
+		held := <-msgs
+		synctest.Wait()
+		if runtime.GC(); b.block.Load().Value() != nil {
+			t.Error("the answer is still in memory")
+		}
+		held.Ack()
 	})
 }
 

@@ -49,3 +49,10 @@
   package: transport/sqllog
   test: TestPublishCopiesEachPayloadAtMostThreeTimes
   level: all
+
+- promise: A message that waits on SQS does not keep the SDK's whole answer in memory.
+  file: transport/sqs/receive.go
+  old: 'return strings.Clone(aws.ToString(text))'
+  new: 'return aws.ToString(text)'
+  package: transport/sqs
+  test: TestHeldMessageDoesNotKeepItsAnswerInMemory
