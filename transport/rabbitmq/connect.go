@@ -120,7 +120,7 @@ type alertWatcher struct {
 
 func (w *alertWatcher) Read(p []byte) (int, error) {
 	w.reading.RLock()
-	w.reading.RUnlock() //nolint:gocritic,staticcheck // it only waits; see connection.reading
+	w.reading.RUnlock() //nolint:staticcheck // it only waits; see connection.reading
 	n, err := w.Conn.Read(p)
 	if op, ok := errors.AsType[*net.OpError](err); ok && op.Op == tlsAlert {
 		w.alert.Store(op)

@@ -280,9 +280,8 @@ func (s *source) Next(ctx context.Context) (delivery.Claim, error) {
 	for {
 		n := s.session.Load()
 		if taken, err := n.lanes.Take(ctx); err == nil {
-			c := claim{taken, s, n, taken.Item.msg.Payload}
-			if c.load(ctx) {
-				return c, nil
+			if payload, ok := s.load(ctx, n, taken.Item); ok {
+				return claim{taken, s, n, payload}, nil
 			}
 		}
 		select {
@@ -291,6 +290,27 @@ func (s *source) Next(ctx context.Context) (delivery.Claim, error) {
 			return nil, ctx.Err()
 		}
 	}
+}
+
+// load returns the payload of it, which may wait in the file. If ok is false, ctx has ended or n ends.
+func (s *source) load(ctx context.Context, n *session, it *item) (payload []byte, ok bool) {
+	if it.spilled.bytes == 0 {
+		return it.msg.Payload, true
+	}
+	select {
+	case s.loaded <- struct{}{}:
+	case <-ctx.Done():
+		return nil, false
+	}
+	payload, err := n.payloads.read(it.spilled)
+	if err != nil {
+		<-s.loaded
+		if !n.ended.Load() {
+			s.t.log.Warn("temporary file not readable, events are delivered again", "topic", s.sub.Topic, "group", s.sub.Group, "error", err)
+			n.conn.cut()
+		}
+	}
+	return payload, err == nil
 }
 
 // Flush leaves the group. The broker does not answer an ack, but it answers the close behind it.
@@ -317,27 +337,6 @@ type claim struct {
 	source  *source
 	session *session
 	payload []byte
-}
-
-// load reads a payload that waits in the file. If it returns false, ctx has ended or the session ends.
-func (c *claim) load(ctx context.Context) bool {
-	if c.Item.spilled.bytes == 0 {
-		return true
-	}
-	select {
-	case c.source.loaded <- struct{}{}:
-	case <-ctx.Done():
-		return false
-	}
-	var err error
-	if c.payload, err = c.session.payloads.read(c.Item.spilled); err != nil {
-		<-c.source.loaded
-		if !c.session.ended.Load() {
-			c.source.t.log.Warn("temporary file not readable, events are delivered again", "topic", c.source.sub.Topic, "group", c.source.sub.Group, "error", err)
-			c.session.conn.cut()
-		}
-	}
-	return err == nil
 }
 
 // end follows each call of Begin.

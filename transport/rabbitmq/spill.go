@@ -59,7 +59,7 @@ func (s *spill) write(payload []byte) (spilled, error) {
 			return spilled{}, err
 		}
 	}
-	s.sealed = s.aead.Seal(s.sealed[:0], nil, payload, nil)
+	s.sealed = s.aead.Seal(s.sealed[:0], nil, payload, nil) //nolint:gosec // this AEAD draws its own nonce
 	at := spilled{bytes: len(s.sealed)}
 	for block := range slices.Chunk(s.sealed, blockBytes) {
 		if len(s.free) == 0 {

@@ -8,8 +8,8 @@
 
 - promise: A large insert is sent after the server has begun to count the idle time.
   file: transport/sqllog/append.go
-  old: "Large: bytes > smallInsert"
-  new: "Large: bytes < 0"
+  old: "Large: size > smallInsert"
+  new: "Large: size < 0"
   package: transport/sqllog
   test: TestPublishTakesTwoRoundTripsOrThreeIfItIsLarge
   level: all
