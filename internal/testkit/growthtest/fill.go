@@ -99,10 +99,10 @@ func series(name dialect.Name, last int) string {
 	case dialect.MySQL: // which limits a recursion to 1,000 steps
 	}
 	const digit = `(SELECT 0 AS d UNION SELECT 1 UNION SELECT 2 UNION SELECT 3 UNION SELECT 4 UNION SELECT 5 UNION SELECT 6 UNION SELECT 7 UNION SELECT 8 UNION SELECT 9)`
-	sum, tables := `1`, []string{}
+	var terms, tables []string
 	for unit := 1; unit < last; unit *= 10 {
-		sum += fmt.Sprintf(` + %[1]d * d%[1]d.d`, unit)
+		terms = append(terms, fmt.Sprintf(`%[1]d * d%[1]d.d`, unit))
 		tables = append(tables, fmt.Sprintf(`%s d%d`, digit, unit))
 	}
-	return fmt.Sprintf(`(SELECT %s AS n FROM %s) numbers WHERE n <= %d ORDER BY n`, sum, strings.Join(tables, ", "), last)
+	return fmt.Sprintf(`(SELECT 1 + %s AS n FROM %s) numbers WHERE n <= %d ORDER BY n`, strings.Join(terms, " + "), strings.Join(tables, ", "), last)
 }

@@ -127,6 +127,7 @@ func NewScene(t *testing.T, d dialecttest.Database, open func(*testing.T, *sql.D
 	s.Must(err)
 	s.Runner, s.Broker = dbpool.NewRunner(s.DB, of, ""), open(t, s.DB)
 	t.Cleanup(func() { _ = s.Broker.Close() })
+	s.Exec(`UPDATE seambus_migrations SET applied_at = {now} {all}`) // a file of SQLite may be the copy of one with another clock
 	s.Exec(`CREATE TABLE effects (n {sqlite integer}{postgres serial}{mysql serial} PRIMARY KEY, id varchar(40))`)
 	s.Inbox, err = inbox.New(s.DB)
 	s.Must(err)
