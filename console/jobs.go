@@ -96,23 +96,35 @@ func (js *jobs) start(j *job, ch *choice, rate int64) {
 	}()
 }
 
-// run gives one order for each letter, so that the progress is known and a user can stop it.
+// maxStep is how many letters one order of a job has at most.
+const maxStep = 100
+
+// run gives an order for the letters of each tenth of a second, so that the progress is known and a user can
+// stop it.
 func (j *job) run(ctx context.Context, ch *choice, rate int64) error {
-	turn := time.NewTicker(time.Second / time.Duration(rate))
+	step := min(max(rate/10, 1), maxStep)
+	turn := time.NewTicker(time.Duration(step) * time.Second / time.Duration(rate))
 	defer turn.Stop()
-	for _, n := range ch.Found.Sequences {
-		out, err := ch.order(ctx, inbox.Order{By: j.By, Why: j.Why}, n)
-		if err := j.count(out, err); err != nil {
+	for letters := range slices.Chunk(ch.Found.Sequences, int(step)) {
+		out, err := ch.order(ctx, inbox.Order{By: j.By, Why: j.Why}, letters...)
+		if errors.Is(err, inbox.ErrNotParked) { // another operator was faster
+			err = nil
+		}
+		j.change(func(p *progress) {
+			if p.add(out); err == nil {
+				p.Gone += len(letters) - out.Done - len(out.Refused)
+			}
+			// An outcome does not say which letters were done, and a stale event gets a new number.
+			if out.Done == len(letters) && ch.Filter.State == inbox.StateDead {
+				p.Letters = append(p.Letters, letters[:min(len(letters), maxTrial-len(p.Letters))]...)
+			}
+		})
+		if err != nil {
 			return err
 		}
 		if out.Done == 0 {
 			continue
 		}
-		j.change(func(p *progress) {
-			if len(p.Letters) < maxTrial && ch.Filter.State == inbox.StateDead { // a stale event gets a new number
-				p.Letters = append(p.Letters, n)
-			}
-		})
 		select {
 		case <-turn.C:
 		case <-ctx.Done():
@@ -122,22 +134,10 @@ func (j *job) run(ctx context.Context, ch *choice, rate int64) error {
 	return nil
 }
 
-// count adds the outcome of one letter. If another operator has redriven or discarded the letter
-// before, that is not an error.
-func (j *job) count(out inbox.Outcome, err error) error {
-	j.change(func(p *progress) {
-		if errors.Is(err, inbox.ErrNotParked) {
-			p.Gone, err = p.Gone+1, nil
-		}
-		p.add(out)
-	})
-	return err
-}
-
 func (p *progress) add(out inbox.Outcome) {
 	p.Done, p.Duplicates, p.Stale = p.Done+out.Done, p.Duplicates+out.Duplicates, p.Stale+out.Stale
 	if len(p.Refused) < inboxstore.MaxRefused {
-		p.Refused = append(p.Refused, out.Refused...) // one at most
+		p.Refused = append(p.Refused, out.Refused...)
 	} else {
 		p.RefusedMore += len(out.Refused)
 	}
