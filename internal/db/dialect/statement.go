@@ -78,7 +78,8 @@ func (a *Array) Add(text string) {
 		}
 		b = append(b, text[i])
 	}
-	*a = append(b, '"')
+	b = append(b, '"')
+	*a = b
 }
 
 // AddNull appends NULL.

@@ -66,7 +66,7 @@ func (s *Writer) guarded(ctx context.Context, x dialect.Execer, guards []guard, 
 	asHex := func(v string) string { return hex.EncodeToString([]byte(v[:min(len(v), 255)])) } // it is not valid text
 	for _, g := range guards {
 		for _, p := range []position{g.before, g.after} {
-			q.Add(before+`(?, UNHEX(?), UNHEX(?), UNHEX(?), `+otherValues+`)`, seq, asHex(p.id), asHex(p.topic), asHex(p.key))
+			q.Add(before+`(?, UNHEX(?), UNHEX(?), UNHEX(?), `+otherValues+`)`, seq, asHex(p.id), asHex(p.topic), asHex(p.key)) //nolint:dupword // three columns
 			seqs, seq, before = append(seqs, seq), seq-1, `, `
 		}
 	}
