@@ -102,6 +102,8 @@ func (s *Lanes) update(ctx context.Context, tx *sql.Tx, lanes []Lane, choose fun
 }
 
 // withFirst returns a FROM clause that joins the rows of lanes with their first events.
+//
+//nolint:unqueryvet // the outer query chooses the columns
 func (s *Lanes) withFirst(join string, lanes []Lane) (string, []any) {
 	where, args := s.among(lanesByKey, toRead, each(lanes, Lane.key), lanes[0].Group, lanes[0].Topic)
 	return ` FROM (SELECT partition_key AS lane, state = 'replay' AS in_replay, up_to AS token, (SELECT seq` + blocksRow + firstInLane + `) AS head

@@ -78,7 +78,7 @@ func insertRows[T any](start, row, end string, all []T, values func(T) []any) (s
 	return q.String() + end, q.Args
 }
 
-// each returns the result of of for each element.
+// each converts each element with the given function.
 func each[From, To any](all []From, of func(From) To) []To {
 	results := make([]To, len(all))
 	for i, one := range all {
