@@ -176,7 +176,8 @@ func (r *report) write(ctx context.Context) (healthy bool) {
 	if state = r.Snapshot(); state.Healthy() && !r.outdated.Load() {
 		return true
 	}
-	state.Renews, state.Renewed, state.Lags = r.renews, r.renewed != nil, localLags(ctx, r.renewed)
+	state.Renews, state.Renewed, state.Queued = r.renews, r.renewed != nil, !r.in.store.Shared()
+	state.Lags = localLags(ctx, r.renewed)
 	erased, err := table.Report(ctx, r.sub, r.process, &state, !r.joined)
 	for _, e := range erased {
 		r.Erased(e)

@@ -77,6 +77,8 @@ type Snapshot struct {
 	// Renews is true if the process writes one of its reports regularly, also while it is healthy. Renewed
 	// is true in that report.
 	Renews, Renewed bool
+	// Queued is true if a renewal waits for the handlers, as on SQLite. A late one is then not named.
+	Queued bool
 	// Lags is set in that report too. It has each subscription with [Reporter.Local], as topic/group.
 	Lags map[string]Lag
 }

@@ -37,7 +37,7 @@ type Settings struct {
 // StreamSettings describe streams that the transport creates.
 type StreamSettings struct {
 	Partitions int           `config:"partitions" min:"0" max:"64" doc:"Partitions of a new stream, which limit the busy members of a group. They cannot be changed later. 0 means 16."`
-	Replicas   int           `config:"replicas" min:"0" max:"5" doc:"Replicas of a new stream or bucket. 0 means 1."`
+	Replicas   int           `config:"replicas" min:"0" max:"5" doc:"Replicas of a new stream or bucket. 0 means 3 in a cluster, otherwise 1."`
 	Retention  time.Duration `config:"retention" min:"0s" doc:"How long a new stream keeps messages, handled or not. 0 means 7d."`
 }
 

@@ -187,7 +187,10 @@ func (s *Summaries) Report(
 			}
 		}
 		if state.Renewed {
-			own.Renewal = &renewal{At: now, Until: now.Add(silentFor), Lags: state.Lags}
+			own.Renewal = &renewal{At: now, Lags: state.Lags}
+			if !state.Queued {
+				own.Renewal.Until = now.Add(silentFor)
+			}
 		}
 		ahead := time.Until(now)
 		own.shift(ahead - shifted)
@@ -284,7 +287,7 @@ func (s *Summaries) Reported(ctx context.Context, subs []Subscription) (map[Subs
 		var sum Reported
 		for process, part := range liveParts[summary](text, now) {
 			processes[sub] = append(processes[sub], process)
-			if r := part.Renewal; r != nil && part.Member != nil && s.run.Shared() && now.Sub(r.At) > silentAfter && r.Until.After(now) {
+			if r := part.Renewal; r != nil && part.Member != nil && now.Sub(r.At) > silentAfter && r.Until.After(now) {
 				silent[process] = Silent{Host: part.Member.Host, Since: r.At.Add(time.Since(now))}
 			}
 			if !part.memberUntil().After(now) {

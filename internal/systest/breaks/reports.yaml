@@ -52,7 +52,7 @@
   old: "r.outdated.Store(!state.Healthy() ||"
   new: "r.outdated.Store(true ||"
   package: internal/ops/status
-  test: TestAHealthyProcessWritesItsSummaryOnce
+  test: TestAHealthyProcessOnlyRenewsItsSummary
 
 - promise: A crashed process leaves the list of members.
   file: internal/store/inboxstore/summaries.go
