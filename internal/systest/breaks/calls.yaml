@@ -57,7 +57,7 @@
 
 - promise: A rate limit counts calls.
   file: bus/internal/dispatch/steps.go
-  old: c.useRate(msg)
+  old: c.rate.use(msg)
   new: _ = msg
   package: bus
   test: TestRateLimitCountsEachCallOnce

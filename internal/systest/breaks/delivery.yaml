@@ -56,7 +56,7 @@
 
 - promise: A rate limit counts a retry that repeats only the second step.
   file: bus/internal/dispatch/invoke.go
-  old: c.useRateForKept(msgs)
+  old: c.rate.useForKept(msgs)
   new: _ = msgs
   package: bus
   test: TestRateLimitCountsEachAttemptWithTwoStepsOnce

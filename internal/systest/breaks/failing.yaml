@@ -1,6 +1,6 @@
 - promise: status shows the failures of events that wait on the broker.
   file: bus/internal/dispatch/state.go
-  old: c.monitor.Retrying.Note(envelopeOf(msg), v)
+  old: s.monitor.Retrying.Note(envelopeOf(msg), v)
   new: _ = msg
   package: internal/ops/status
   test: TestFailuresOfEachKindOfHandlerAreReported
@@ -14,7 +14,7 @@
 
 - promise: A retry that succeeds at once costs no statement.
   file: bus/internal/dispatch/state.go
-  old: c.monitor.Retrying.Forget(k.Source, k.ID)
+  old: s.monitor.Retrying.Forget(k.Source, k.ID)
   new: _ = k
   package: internal/ops/status
   test: TestARetryThatSucceedsIsNotReported

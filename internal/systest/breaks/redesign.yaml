@@ -42,8 +42,8 @@
 
 - promise: A request to Kafka follows max_message_bytes.
   file: transport/kafka/producer.go
-  old: 'max(t.cfg.MaxMessageBytes, defaultMaxMessageBytes)'
-  new: 'max(t.cfg.MaxMessageBytes, 100<<20)'
+  old: 'max(p.cfg.MaxMessageBytes, defaultMaxMessageBytes)'
+  new: 'max(p.cfg.MaxMessageBytes, 100<<20)'
   package: transport/kafka
   test: TestRequestsStayBelowTheLimitOfEventHubs
 

@@ -64,7 +64,7 @@
 
 - promise: Settle waits for watchers.
   file: bus/bustest/settle.go
-  old: ", k.leftInWatchers(ctx))"
+  old: ", k.processes.leftInWatchers(ctx))"
   new: ")"
   package: bus/bustest
   test: TestSettleWaitsForWatchers/in_a_bubble
