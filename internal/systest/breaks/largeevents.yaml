@@ -20,12 +20,12 @@
   package: transport/sqs
   test: TestWorkersThatWaitForAConnectionGetNoLargeMessages
 
-- promise: Middleware cannot change the payload of a retry.
+- promise: A program cannot change the payload of a retry.
   file: bus/run.go
-  old: 'len(m.Settings.Middleware)+len(m.Settings.Inner) == 0'
+  old: '!m.ShowsPayloads()'
   new: 'true'
   package: bus
-  test: TestOnlyASubscriptionWithMiddlewareGetsACopyOfThePayload
+  test: TestRetryGetsThePayloadThatAnAttemptHasOverwritten
 
 - promise: On RabbitMQ, payloads beyond the budget wait in a file.
   file: transport/rabbitmq/spill.go
