@@ -28,7 +28,7 @@ type tight struct {
 func newTight(t *testing.T, client *kgo.Client) *tight {
 	t.Helper()
 	m := &member{
-		transport: &kafkaTransport{cfg: defaults().config()}, streams: make(map[string]*stream), client: client, ctx: t.Context(),
+		transport: &kafkaTransport{cfg: defaults().config(), topics: new(topics)}, streams: make(map[string]*stream), client: client, ctx: t.Context(),
 		assigned: make(map[partitionID]*assignment), room: make(chan struct{}, 1),
 	}
 	st := m.stream("orders", readahead.New(1).Open("orders", "g", 2), false)

@@ -20,7 +20,7 @@ func operatorCommands() frame.Experiment {
 	return frame.Experiment{
 		Name:     "commands",
 		Question: "Does a command about one event, key or page take longer if the tables are larger?",
-		How: "The outbox and the inbox have this many events. So have the scheduled events, the stored events in all states, and the audits, up to " +
+		How: "The outbox and the inbox have as many events as the case says. So have the scheduled events, the stored events in all states, and the audits, up to " +
 			"a million. Each command finds the same few events at both sizes. It runs in this process and on open connections, so the times " +
 			"lack the start of `seambus`. \"All commands\" are those of `internal/testkit/growthtest`.",
 		Needs:  []string{frame.Postgres},
@@ -39,7 +39,7 @@ func operatorCommands() frame.Experiment {
 				}
 				return undo, nil
 			}
-			return []frame.Case{{Name: "PostgreSQL", Prepare: prepare, Sides: []frame.Side{large.side(), small.side()}}}
+			return []frame.Case{{Name: fmt.Sprintf("PostgreSQL, %d and %d events", large.events, small.events), Prepare: prepare, Sides: []frame.Side{{Name: "large tables", Run: large.run}, {Name: "small tables", Run: small.run}}}}
 		},
 	}
 }
@@ -49,10 +49,6 @@ type filledTables struct {
 	events   int
 	database *stand.Database
 	service  *growthtest.Service
-}
-
-func (f *filledTables) side() frame.Side {
-	return frame.Side{Name: fmt.Sprint(f.events, " events"), Run: f.run}
 }
 
 func (f *filledTables) fill(ctx context.Context) (err error) {

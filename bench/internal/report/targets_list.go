@@ -121,6 +121,8 @@ func backlogTargets() []target {
 		{text: "A redrive until its events are handled, relative to a live backlog", figure: rate("recovery-redrive", "redrive, letters").over("live, letters"), least: 0.6},
 		{text: "The same with events held behind the letters", figure: rate("recovery-redrive", "redrive, held events").over("live, held events"), least: 0.6},
 		{text: "A backfill, relative to a live backlog", figure: rate("recovery-backfill", "backfill").over("live"), least: 0.7},
+		{text: "Commands about one event, key or page, with ten times the rows, relative to their time before", most: 1.5,
+			figure: figure{experiment: "commands", side: "large tables", by: "small tables", metric: "ms for all commands"}},
 		{text: "A redrive behind a million ids on PostgreSQL, ms for each letter", figure: behindIDs("postgres"), most: 2},
 		{text: "The same on MariaDB", figure: behindIDs("mariadb"), most: 2},
 		{text: "The same on SQLite", figure: behindIDs("sqlite"), most: 2},
