@@ -22,8 +22,7 @@ import (
 	"github.com/seambus/seambus/transport/memory"
 )
 
-// The tests of inbox and outbox check the two seconds in virtual time. This one checks them only in make
-// soak, which has an idle machine.
+// The tests of inbox and outbox check the two seconds in virtual time. This one logs the real time.
 func TestIdleServiceBeginsTheWorkOfAnotherProcess(t *testing.T) {
 	t.Parallel()
 	dialecttest.Each(t, func(t *testing.T, d dialecttest.Database) {
