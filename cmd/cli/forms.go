@@ -18,14 +18,14 @@ import (
 // readers are the commands that change nothing. They take several files, and an id as an argument.
 var readers = []string{
 	"status", "trace", "check", "describe", "migrate status", "log groups", "inbox pauses", "waiting list",
-	"deadletter list", "deadletter show", "deadletter audit", "outbox status", "outbox list", "outbox show", "outbox audit",
+	"deadletter list", "deadletter export", "deadletter show", "deadletter audit", "outbox status", "outbox list", "outbox show", "outbox audit",
 }
 
 // changesNothing reports whether c only reads, with the flags that it has got.
 func changesNothing(c *cobra.Command) bool {
 	set := func(flag string) bool { return c.Flag(flag) != nil && c.Flag(flag).Value.String() == "true" }
 	path := pathOf(c)
-	return slices.Contains(readers, path) || slices.Contains([]string{"metrics", "swap status", "deadletter export"}, path) || path == "verify" && !set("repair") || set("dry-run")
+	return slices.Contains(readers, path) || slices.Contains([]string{"metrics", "swap status"}, path) || path == "verify" && !set("repair") || set("dry-run")
 }
 
 // pathOf returns the words of a command after "seambus".
