@@ -84,23 +84,23 @@ func redriveAmong(ctx context.Context, d *stand.Database, letters int) (frame.Sa
 // fillLetters writes the rows itself, because handlers would need minutes to fail so often.
 func fillLetters(ctx context.Context, d *stand.Database, db *sql.DB, letters int) error {
 	every, at := letters/wantedLetters, time.Now().UnixMicro()
+	now, payload := "CURRENT_TIMESTAMP", "'"+strings.Repeat("x", 200)+"'"
+	if d.Service == stand.SQLite {
+		now, payload = "parked_at", "zeroblob(200)"
+	}
 	var statements, rows []string
 	for n := 1; n <= letters; n++ {
 		code := 402
 		if n%every == 0 && n/every <= wantedLetters {
 			code = 503
 		}
-		rows = append(rows, fmt.Sprintf(`('billing', 'orders', '%[1]d', 'shop', '%[1]d', 'order.placed', 'h', '%[1]d', '{}', '%[2]s', 'dead', 1, 10, 'transient',
-'charge order %[1]d: payment provider answered %[3]d', '[]', 'c', %[4]d)`, n, strings.Repeat("x", 200), code, at-int64(letters-n)))
+		rows = append(rows, fmt.Sprintf(`('billing', 'orders', '%[1]d', 'shop', '%[1]d', 'order.placed', 'h', '%[1]d', '{}', %[2]s, 'dead', 1, 10, 'transient',
+'charge order %[1]d: payment provider answered %[3]d', '[]', 'c', %[4]d)`, n, payload, code, at-int64(letters-n)))
 		if len(rows) == 1000 {
 			statements = append(statements, `INSERT INTO seambus_parked (grp, topic, partition_key, source, event_id, event_type, handler, message_uuid,
 metadata, payload, state, holds, attempts, class, reason, history, cause, parked_at) VALUES `+strings.Join(rows, ","))
 			rows = nil
 		}
-	}
-	now := "CURRENT_TIMESTAMP"
-	if d.Service == stand.SQLite {
-		now = "parked_at"
 	}
 	statements = append(statements, `INSERT INTO seambus_held (grp, topic, partition_key, state, since)
 SELECT grp, topic, partition_key, 'held', `+now+` FROM seambus_parked`)
