@@ -149,7 +149,7 @@ func (c *console) act(q *request) error {
 	if why == "" {
 		return wrong("Enter a reason. The audit keeps it for your colleagues.")
 	}
-	rate, err := q.whole("rate", 0)
+	rate, err := q.whole("rate")
 	if err != nil || rate == 0 || rate > maxRate {
 		return wrong("The rate must be 1 to %d a second.", maxRate)
 	}

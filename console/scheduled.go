@@ -15,7 +15,7 @@ type scheduledList struct {
 }
 
 func (c *console) scheduled(q *request) error {
-	after, err := q.whole("after", 0)
+	after, err := q.whole("after")
 	if err != nil {
 		return err
 	}

@@ -75,10 +75,10 @@ func (q *request) selection() (sel selection, err error) {
 	if sel.eventKind = kinds[f.State]; sel.Noun == "" {
 		return sel, wrong("state is %.40q, want dead, stale, discarded, held or waiting.", f.State)
 	}
-	if f.After, err = q.whole("after", 0); err != nil {
+	if f.After, err = q.whole("after"); err != nil {
 		return sel, err
 	}
-	if f.UpTo, err = q.whole("upto", 0); err != nil {
+	if f.UpTo, err = q.whole("upto"); err != nil {
 		return sel, err
 	}
 	if text := strings.TrimSpace(q.FormValue("first")); text != "" {
@@ -185,11 +185,11 @@ func largest(all []inbox.Tally, events int) tallies {
 	return t
 }
 
-// whole returns a number that is not negative.
-func (q *request) whole(name string, missing int64) (int64, error) {
+// whole returns a number that is not negative, or zero if the field is empty.
+func (q *request) whole(name string) (int64, error) {
 	text := strings.TrimSpace(q.FormValue(name))
 	if text == "" {
-		return missing, nil
+		return 0, nil
 	}
 	n, err := strconv.ParseInt(text, 10, 64)
 	if err != nil || n < 0 {

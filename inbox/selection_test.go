@@ -20,10 +20,10 @@ import (
 var diedAt = time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
 
 // die stores a letter that holds its key, some minutes after diedAt.
-func (b *bundle) die(t *testing.T, id, key, reason string, minutes time.Duration, change ...func(*event.DeadLetter)) {
+func (b *bundle) die(t *testing.T, id, key, reason string, minutes int, change ...func(*event.DeadLetter)) {
 	t.Helper()
 	l := letter(id, nil)
-	l.Key, l.Reason, l.Time = key, reason, diedAt.Add(minutes*time.Minute)
+	l.Key, l.Reason, l.Time = key, reason, diedAt.Add(time.Duration(minutes)*time.Minute)
 	for _, fn := range change {
 		fn(l)
 	}
