@@ -52,7 +52,7 @@ func TestNamesThatMayExistAreNotRefused(t *testing.T) {
 	text := `{version: 1, transport: memory, databases: {main: {url: "` + url + `"}}, outboxes: {default: {}}, subscriptions: {users/mail: {}}, retired: [orders/old]`
 	file := " --config " + writeConfig(t, text+", inbox: {}}")
 	noInbox := " --config " + writeConfig(t, text+"}")
-	unreadable := " --config " + serviceAt(t, "shop", migratedURL(t, billingHasRun, `DROP TABLE seambus_backfills`))
+	unreadable := " --config " + serviceAt(t, "shop", migratedURL(t, billingHasRun, `DROP TABLE seambus_retentions`))
 	source := " --dialect sqlite --dsn-env " + newVariable(t, strings.TrimPrefix(url, "sqlite://"))
 	for _, c := range []struct {
 		line string
