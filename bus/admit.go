@@ -119,10 +119,7 @@ func (b *beginner) vanishedGroup(ctx context.Context) (string, error) {
 		return "", fmt.Errorf("read the service's earlier groups: %w", dialect.Explain(err))
 	}
 	for _, old := range earlier {
-		if old.Lives {
-			continue
-		}
-		state, err := b.transport.Inspect(ctx, b.Topic.Name(), old.Group)
+		state, err := b.transport.Inspect(ctx, b.Topic.Name(), old.Group) // the broker notices a kill before the inbox does
 		if counted := err == nil && state.Members >= 0; counted && state.Members > 0 || !counted && old.MayLive {
 			continue
 		}

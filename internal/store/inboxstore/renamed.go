@@ -67,7 +67,7 @@ func (in *Inspector) Predecessors(ctx context.Context, service string, sub Subsc
 		if err != nil && !dialect.TroubleOf(err).HidesTable() { // the right to read summaries is optional
 			return nil, err
 		}
-		found = append(found, consume.Predecessor{Group: s.Old, Lives: members > 0, MayLive: members < 0})
+		found = append(found, consume.Predecessor{Group: s.Old, MayLive: members != 0})
 	}
 	return found, nil
 }

@@ -15,6 +15,8 @@ func TestRenamedGroupDoesNotStart(t *testing.T) {
 		shop.serve("soup", "", "mail")
 		shop.leaveWaiting("pasta")
 		shop.wantRefusal(mailHasVanished, "", "letters")
+		// A process that was killed a moment ago has left its summary.
+		shop.exec(`UPDATE seambus_rates SET shares = '{"p": {"until": "2999-01-01T00:00:00Z", "renewal": {"at": "2999-01-01T00:00:00Z"}}}'`)
 		shop.wantRefusal(mailHasVanished, "subscriptions: {orders/letters: {begin_with: new}}", "letters")
 		shop.serve("salad", "", "mail") // the rollback
 		shop.want("mail", "soup", "pasta", "salad")
