@@ -143,6 +143,7 @@ func TestStaleEventsAreRedrivenByTheirVersionsOrDiscarded(t *testing.T) {
 	}
 	s.has(s.order(s.get(http.StatusOK, "event?id=v2"), url.Values{"action": {"discard"}}), "Done: 1 of 1 stale event discarded")
 	s.has(s.get(http.StatusOK, "confirm?action=redrive&state=stale"), "Redrive 2 stale events", "may overwrite newer data")
+	s.has(s.get(http.StatusBadRequest, "confirm?action=redrive&state=stale&first=1"), "lowest versions")
 	s.has(s.order(s.get(http.StatusOK, "stale"), url.Values{"action": {"redrive"}}), "Done: 2 of 2 stale events")
 	s.wantIDs(inbox.StateApplying, "v1 v3")
 }

@@ -107,6 +107,9 @@ func (q *request) chosen() (sel selection, err error) {
 	if sel.First > 0 && len(sel.Ticked) > 0 {
 		return sel, wrong("You have ticked letters, and also entered a number of first ones. Choose one of the two.")
 	}
+	if sel.First > 0 && sel.Filter.State == inbox.StateStale {
+		return sel, wrong("The first stale events may not be those with the lowest versions. Narrow the list to a key instead.")
+	}
 	sel.Service, err = q.inbox()
 	return sel, err
 }

@@ -55,11 +55,20 @@ func (f *letterFlags) checkSelection(c *cobra.Command) error {
 	if state := f.filter.State; c.Flags().Changed("state") && (!slices.Contains(listedStates, state) || f.order.Stale) {
 		errs = append(errs, fmt.Errorf("--state is %.40q, want one of %s, and no --stale", state, strings.Join(listedStates, ", ")))
 	}
+	if f.erasesAllStates() && (f.first > 0 || f.seal != "") {
+		errs = append(errs, errors.New("--erase with --id or --key also erases stale and discarded events, which --first and --confirm would leave out: remove these two flags"))
+	}
+	if f.order.Stale && f.first > 0 {
+		errs = append(errs, errors.New("--first would take stale events out of the order of their versions: select them with --key instead"))
+	}
 	if c.Flags().Changed("seq") {
 		f.filter = f.filter.Only(f.sequences...)
 	}
 	return errors.Join(errs...)
 }
+
+// erasesAllStates reports whether the order takes more than the events of one state, so that no selection describes it.
+func (f *letterFlags) erasesAllStates() bool { return f.order.Erase && f.filter.ID+f.filter.Key != "" }
 
 // state returns the state of the selected events.
 func (f *letterFlags) state() string {
@@ -113,7 +122,7 @@ const (
 // otherwise the result is nil.
 func (f *letterFlags) preview(c *cobra.Command, in *inbox.Inbox) (p *preview, _ error) {
 	limited := f.first > 0 || f.seal != ""
-	if c.Flag("confirm") == nil || !limited && !f.order.DryRun { // the commands for waiting events lack the flag
+	if c.Flag("confirm") == nil || !limited && !f.order.DryRun || f.erasesAllStates() { // the commands for waiting events lack the flag
 		return p, nil
 	}
 	found, err := f.selection(c, in)

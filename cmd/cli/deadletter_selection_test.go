@@ -74,6 +74,12 @@ func TestCommandsTakeTheSelectedLetters(t *testing.T) {
 		for _, flag := range []string{"--error=", "--confirm=", "--first=0", "--seq="} {
 			run(exitUsage, "discard --by ada --why test --group shipping "+flag, strings.Split(flag, "=")[0])
 		}
+		run(exitUsage, "discard --by ada --why test --key 5 --erase "+now, "also erases stale and discarded")
+		if out := run(0, "discard --by ada --why test --key 5 --erase --dry-run"); strings.Contains(out, "--confirm") {
+			t.Errorf("an erasure has a seal:\n%s", out)
+		}
+		run(exitUsage, "redrive --by ada --why test --stale --first 1", "order of their versions")
+		run(0, "discard --by ada --why test --first 1", "done: 1")
 		run(exitUsage, "list --state gone", "want one of dead")
 	})
 }
