@@ -72,7 +72,7 @@ func TestRenameChangesNothingUnlessItIsSafe(t *testing.T) {
 		code             int
 		says             string
 	}{
-		"a group whose process has ended":   {transport: memory, says: "seambus_inbox    1"},
+		"a group whose process has ended":   {transport: memory, says: "seambus_inbox  1"},
 		"a dry run":                         {flags: "--dry-run", says: "would get the name letters"},
 		"a live process":                    {given: []string{lives}, flags: "--force", code: exitFailed, says: "a process of it reads orders"},
 		"a live process in a dry run":       {given: []string{lives}, flags: "--dry-run", code: exitFailed, says: "seambus_inbox"},
