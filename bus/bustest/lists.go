@@ -16,6 +16,7 @@ import (
 )
 
 func newEvents(tb testing.TB, what string, list []Entry) Events {
+	tb.Helper()
 	return Events{tb: tb, what: what, all: list, list: list}
 }
 
@@ -70,6 +71,7 @@ func (k *Kit) Handled() Events {
 func (k *Kit) Skipped() Events { return k.seen.events(k.tb, "skipped", &k.seen.skipped) }
 
 func (j *journal) events(tb testing.TB, what string, list *[]Entry) Events {
+	tb.Helper()
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	return newEvents(tb, what, slices.Clone(*list))

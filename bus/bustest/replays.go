@@ -25,10 +25,10 @@ func (s *subscriber) WatchReplay(topic string, replay consume.Replay) {
 	r := &s.kit.replays
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	others := slices.DeleteFunc(slices.Clone(r.list), func(old *subscriber) bool {
+	r.list = slices.DeleteFunc(slices.Clone(r.list), func(old *subscriber) bool {
 		return old == s || old.closed() && old.topic == topic && old.group == s.group
 	})
-	r.list = append(others, s)
+	r.list = append(r.list, s)
 }
 
 func (s *subscriber) closed() bool {

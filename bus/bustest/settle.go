@@ -117,6 +117,7 @@ func (p *processes) idle() string {
 // logFailures adds the errors of handlers to the output of a failed test. They often explain why an effect
 // is missing, also if the test has looked for it in its own tables.
 func (j *journal) logFailures(tb testing.TB) {
+	tb.Helper()
 	defer func() { _ = recover() }() // a stand-in for testing.TB, as in the examples, may lack Failed and Logf
 	j.mu.Lock()
 	defer j.mu.Unlock()
