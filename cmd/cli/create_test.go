@@ -237,6 +237,10 @@ func TestOnlyABrokerThatWasInUseCanHaveLostEvents(t *testing.T) {
 		old := &landscape{T: t, dir: l.dir}
 		old.start(old.write("shop", "shop", "log", onLog+producer+consumer("billing")), "billing")
 	})
+	db, err := sql.Open("sqlite", filepath.Join(l.dir, "shop.db"))
+	succeeds(t, err)
+	_, err = db.Exec(`DELETE FROM seambus_rates`) // otherwise the status also says that the group has stopped
+	succeeds(t, errors.Join(err, db.Close()))
 	kafka, err := kfake.NewCluster(kfake.NumBrokers(1))
 	succeeds(t, err)
 	defer kafka.Close()

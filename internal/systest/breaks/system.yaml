@@ -72,8 +72,8 @@
 
 - promise: A renamed group does not start.
   file: bus/admit.go
-  old: if old.Lives {
-  new: if !old.Lives {
+  old: counted && state.Members > 0 ||
+  new: counted ||
   package: internal/systest/starts
   test: TestRenamedGroupDoesNotStart
 
