@@ -15,7 +15,7 @@ import (
 )
 
 // pgx copies a payload twice, and a new buffer is a third copy. The test is not parallel, because it counts
-// the bytes of the whole process.
+// the bytes of the whole process. With the race detector a buffer allocates twice, so that run checks only the payloads.
 func TestPublishCopiesEachPayloadAtMostThreeTimes(t *testing.T) {
 	const size = 200_000
 	tr := openQuiet(t, dialecttest.Postgres(t).Migrated(t, dialect.SetLog))
@@ -29,7 +29,7 @@ func TestPublishCopiesEachPayloadAtMostThreeTimes(t *testing.T) {
 	runtime.ReadMemStats(&before)
 	check(t, tr.Publisher().Publish("orders", msgs...))
 	runtime.ReadMemStats(&after)
-	if copies := float64(after.TotalAlloc-before.TotalAlloc) / float64(size*len(msgs)/2); copies > 3.9 {
+	if copies := float64(after.TotalAlloc-before.TotalAlloc) / float64(size*len(msgs)/2); copies > 3.9 && !raceDetector {
 		t.Errorf("Publish has allocated %.1f times the size of the payloads", copies)
 	}
 	sub, err := tr.Subscriber(transport.SubscriberConfig{Group: "billing"})
