@@ -52,7 +52,7 @@ func (p Place) Where() string {
 type Problem struct {
 	Place
 	Level Level `json:"status"`
-	// Kind is a label of metrics, so its values must stay. docs/reference/metrics.md lists them.
+	// Kind is a label of metrics, so its values must stay. docs/tables/problems.md lists them.
 	Kind string `json:"problem"`
 	Text string `json:"text"`
 }

@@ -109,7 +109,7 @@ const (
 // Finding is a mistake, or something that could not be compared.
 type Finding struct {
 	Level Level
-	// Kind is a problem of docs/reference/metrics.md.
+	// Kind is a problem of docs/tables/problems.md.
 	Kind string
 	// Services are the positions of the services that the finding is about.
 	Services []int

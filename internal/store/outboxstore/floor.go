@@ -22,6 +22,8 @@ const (
 	// FloorPause is the time between two tries to raise a floor.
 	FloorPause = time.Second
 	// FloorFor is how long a relay trusts a floor. It then finds rows that were changed by hand.
+	// It finds them at once if that transaction also raises changes in the row 'operator' of
+	// seambus_outbox_locks; see [Epoch].
 	FloorFor = 5 * time.Minute
 )
 
