@@ -32,6 +32,7 @@ func (e BatchEnded) PartitionKey() string { return e.Batch }
 type FanIn struct{ Outbox *outbox.Outbox }
 
 // Begin must run in the transaction that records the parts. Record them only if the id is new.
+// You may delete the row of an ended batch, but never use its id again.
 func (f FanIn) Begin(ctx context.Context, tx *sql.Tx, id string, parts int, deadline time.Time) (isNew bool, err error) {
 	res, err := tx.ExecContext(ctx, `INSERT INTO batches VALUES ($1, $2, false) ON CONFLICT DO NOTHING`, id, parts)
 	if err != nil {

@@ -27,7 +27,8 @@ func (s Service) registerMailer(b *bus.Bus, send func(context.Context, MailDue) 
 	bus.Subscribe(b, BulkMails, "mailer", bus.Call(send, s.countMail), bus.WithConcurrency(4))
 }
 
-// SendNewsletter records its mails in the outbox for bulk work, as one batch.
+// SendNewsletter records its mails in the outbox for bulk work, as one batch. It needs fanin.go,
+// and the type Service of main.go.
 func (s Service) SendNewsletter(ctx context.Context, tx *sql.Tx, id string, readers []string) error {
 	isNew, err := FanIn{s.Outbox}.Begin(ctx, tx, id, len(readers), time.Now().Add(12*time.Hour))
 	if err != nil || !isNew {

@@ -45,10 +45,11 @@ type Schedule struct{ ID, Rule, Zone string }
 var ErrSchedule = errors.New("invalid schedule")
 
 // Schedules keeps the schedules of users. Register OnTick as the handler of Ticks. To remove a
-// schedule, delete its row.
+// schedule, delete its row. The command `seambus schedule` does not know these schedules.
 type Schedules struct{ Outbox *outbox.Outbox }
 
-// Set adds or changes a schedule. Saving the same rule and zone again changes nothing.
+// Set adds or changes a schedule. A new rule or zone replaces the pending run. Saving the same rule
+// and zone again changes nothing.
 func (s Schedules) Set(ctx context.Context, tx *sql.Tx, c Schedule, now time.Time) error {
 	zone, err := time.LoadLocation(c.Zone)
 	if err != nil {

@@ -26,6 +26,8 @@ func (e WebhookDue) PartitionKey() string {
 }
 
 // RecordInTurn gives each tenant one job a second. The tenant's row stays locked until tx ends.
+// Call it in the transaction that changes your data, and only if the data has changed. A repeated
+// request then sends no second webhook. An idle tenant's job is due within two seconds.
 func RecordInTurn(ctx context.Context, box *outbox.Outbox, tx *sql.Tx, e WebhookDue) error {
 	var last int64
 	err := tx.QueryRowContext(ctx, `INSERT INTO turns VALUES ($1, 0)
@@ -43,6 +45,9 @@ func RecordInTurn(ctx context.Context, box *outbox.Outbox, tx *sql.Tx, e Webhook
 }
 
 // Sender calls the endpoints of tenants. Post should send bus.IdempotencyKey(ctx) with each request.
+//
+// If an endpoint hangs, each call takes the whole timeout of 10 seconds. The tenant's three keys then
+// make six calls a minute each, so its backlog grows if it gets more than 18 events a minute.
 type Sender struct {
 	Post func(ctx context.Context, e WebhookDue) error
 }
