@@ -55,24 +55,13 @@ func (t *kafkaTransport) awaitGroups(ctx context.Context, name string, info *top
 	info.partitions, info.growth = n, growth{}
 }
 
-// finishedGroups counts the groups of a topic, and returns an error if one has not reached ends. The broker
-// lists only the groups that this user may describe.
-func (t *kafkaTransport) finishedGroups(ctx context.Context, topic string, ends kadm.ListedOffsets) (finished int, _ error) {
-	admin := kadm.NewClient(t.client)
-	all, err := admin.ListGroups(ctx)
-	if errors.Is(err, kerr.ClusterAuthorizationFailed) { // before Kafka 2.1
-		return 0, nil
-	}
+// finishedGroups counts the groups of a topic, and returns an error if one has not reached ends.
+func (t *kafkaTransport) finishedGroups(ctx context.Context, topic string, ends kadm.ListedOffsets) (int, error) {
+	groups, err := groupsOf(ctx, kadm.NewClient(t.client), topic)
 	if err != nil {
 		return 0, err
 	}
-	for _, group := range all.Groups() {
-		switch reads, err := t.reads(ctx, topic, group); {
-		case err != nil:
-			return 0, err
-		case !reads:
-			continue
-		}
+	for _, group := range groups {
 		from, _, err := t.uncommitted(ctx, topic, group)
 		if err != nil {
 			return 0, err
@@ -82,17 +71,43 @@ func (t *kafkaTransport) finishedGroups(ctx context.Context, topic string, ends 
 				return 0, fmt.Errorf("group %q is behind; let it catch up, or delete it. A restart of this process ends the wait too", group)
 			}
 		}
-		finished++
 	}
-	return finished, nil
+	return len(groups), nil
 }
 
-// reads reports whether a group has a commit or a member for a topic.
-func (t *kafkaTransport) reads(ctx context.Context, topic, group string) (bool, error) {
-	commits, err := t.committed(ctx, topic, group)
-	if err != nil || len(commits) > 0 {
-		return err == nil, err
+// groupsOf returns the groups that have a commit or a member for a topic, and that this user may describe.
+// A cluster can have thousands of groups, so each request asks for all of them.
+func groupsOf(ctx context.Context, admin *kadm.Client, topic string) (groups []string, _ error) {
+	all, err := admin.ListGroups(ctx)
+	if errors.Is(err, kerr.ClusterAuthorizationFailed) { // before Kafka 2.1
+		return nil, nil
 	}
-	described, err := kadm.NewClient(t.client).DescribeGroups(ctx, group)
-	return slices.Contains(described.AssignedPartitions().Topics(), topic), err
+	if err != nil {
+		return nil, err
+	}
+	var withoutCommit []string
+	for group, commits := range admin.FetchManyOffsets(ctx, all.Groups()...) {
+		switch {
+		case errors.Is(commits.Err, kerr.GroupAuthorizationFailed): // a user who may describe the cluster sees all names
+		case commits.Err != nil && !errors.Is(commits.Err, kerr.GroupIDNotFound):
+			return nil, commits.Err
+		case len(commits.Fetched[topic]) > 0:
+			groups = append(groups, group)
+		default:
+			withoutCommit = append(withoutCommit, group)
+		}
+	}
+	if len(withoutCommit) > 0 {
+		described, err := admin.DescribeGroups(ctx, withoutCommit...)
+		if err != nil {
+			return nil, err
+		}
+		for group, d := range described {
+			if slices.Contains(d.AssignedPartitions().Topics(), topic) {
+				groups = append(groups, group)
+			}
+		}
+	}
+	slices.Sort(groups)
+	return groups, nil
 }

@@ -5,8 +5,10 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+	"sync/atomic"
 	"testing"
 
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kfake"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -61,6 +63,51 @@ func TestKeysMoveToAddedPartitionsOnlyAfterEachGroupHasFinished(t *testing.T) {
 		await.Success(t, "the keys go on", func() error { return tr.Publisher().Publish(topic, keyed(moving, "after")) })
 	}
 	wantHarm(t, tr, 0)
+}
+
+func TestGroupsOfOtherTopicsCostTheWaitForAddedPartitionsNoRequests(t *testing.T) {
+	t.Parallel()
+	const others = 200
+	c := newFake(t)
+	topic, other, tr := c.mustTopic(t, 1), c.mustTopic(t, 1), c.watchful(t)
+	for n := range others {
+		c.commit(t, fmt.Sprint("audit", n), 0, other)
+	}
+	c.commit(t, "billing", 0, topic)
+	var checks, requests atomic.Int64
+	c.fake.Control(func(r kmsg.Request) (kmsg.Response, error, bool) {
+		switch r.(type) {
+		case *kmsg.ListGroupsRequest:
+			checks.Add(1)
+		case *kmsg.OffsetFetchRequest, *kmsg.DescribeGroupsRequest:
+			requests.Add(1)
+		}
+		return nil, nil, false
+	})
+	publish(t, tr, topic, keyed("a", "a1"))
+	c.addPartition(t, topic)
+	awaitRefusal(t, tr, topic, `group "billing" is behind`)
+	if n, of := requests.Load(), checks.Load(); n > 3*of {
+		t.Errorf("%d requests for groups in %d checks, want at most 3 in each", n, of)
+	}
+}
+
+// A user who may describe the cluster gets the names of all groups, but not their commits.
+func TestAForbiddenGroupDoesNotKeepKeysFromAddedPartitions(t *testing.T) {
+	t.Parallel()
+	c := newFake(t)
+	topic, tr := c.mustTopic(t, 1), c.watchful(t)
+	c.commit(t, "audit", 0, c.mustTopic(t, 1))
+	c.fake.ControlKey(int16(kmsg.OffsetFetch), func(r kmsg.Request) (kmsg.Response, error, bool) {
+		c.fake.KeepControl()
+		resp := r.ResponseKind().(*kmsg.OffsetFetchResponse)
+		resp.Groups = []kmsg.OffsetFetchResponseGroup{{Group: "audit", ErrorCode: kerr.GroupAuthorizationFailed.Code}}
+		return resp, nil, true
+	})
+	publish(t, tr, topic, keyed("a", "a1"))
+	c.addPartition(t, topic)
+	awaitIncident(t, tr, transport.Disorder, "from 1 to 2 partitions")
+	await.Success(t, "the keys go on", func() error { return tr.Publisher().Publish(topic, keyed("a", "a2")) })
 }
 
 func TestPublisherThatSeesNoGroupReportsAddedPartitions(t *testing.T) {
