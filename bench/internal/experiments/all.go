@@ -1,4 +1,5 @@
-// Package experiments has all experiments. Each answers a question that a user may ask.
+//go:build !earlier
+
 package experiments
 
 import (

@@ -25,7 +25,7 @@ func BuildWith(ctx context.Context, commit, file string) error {
 		{"cp", "go.mod", modules},
 		{"cp", "go.sum", filepath.Join(dir, "bench.sum")},
 		{"go", "mod", "edit", "-replace", "github.com/seambus/seambus=" + dir, modules},
-		{"go", "build", "-mod=mod", "-modfile", modules, "-o", file, "."},
+		{"go", "build", "-tags", "earlier", "-mod=mod", "-modfile", modules, "-o", file, "."},
 	} {
 		if out, err := exec.CommandContext(ctx, args[0], args[1:]...).CombinedOutput(); err != nil { //nolint:gosec // the commands above
 			return fmt.Errorf("%s: %s: %w", strings.Join(args, " "), strings.TrimSpace(string(out)), err)
