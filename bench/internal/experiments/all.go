@@ -3,11 +3,9 @@
 package experiments
 
 import (
-	"context"
 	"time"
 
 	"github.com/seambus/seambus/bench/internal/frame"
-	"github.com/seambus/seambus/bench/internal/stand"
 )
 
 // All returns every experiment, in the order of the run and of the report. The seconds are what a full
@@ -43,7 +41,7 @@ func All() []frame.Experiment {
 		plan(recoveryBackfill(), 5, 25),
 		plan(recoveryIDs(), 1, 40),
 		plan(backlogMemory(), 1, 100),
-		plan(largeBacklog(), 1, 40),
+		plan(largeBacklog(), 3, 120),
 		plan(largePath(), 3, 25),
 		plan(bareClients(), 3, 25),
 		plan(manyLetters(), 1, 35),
@@ -51,20 +49,5 @@ func All() []frame.Experiment {
 		plan(watchIdle(), 1, 18),
 		plan(oldSnapshot(), 1, 18),
 		plan(ordinaryDelay(), 3, 140),
-	}
-}
-
-// run does the work of one side once.
-type run = func(ctx context.Context) (frame.Sample, error)
-
-// onDatabase returns a run that uses a new, empty database and drops it afterwards.
-func onDatabase(service string, do func(ctx context.Context, d *stand.Database) (frame.Sample, error)) run {
-	return func(ctx context.Context) (frame.Sample, error) {
-		d, err := stand.NewDatabase(ctx, service)
-		if err != nil {
-			return nil, err
-		}
-		defer d.Close()
-		return do(ctx, d)
 	}
 }

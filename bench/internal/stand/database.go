@@ -18,7 +18,6 @@ import (
 	_ "modernc.org/sqlite" // registers the driver sqlite
 
 	"github.com/seambus/seambus/bench/internal/frame"
-	"github.com/seambus/seambus/outbox"
 )
 
 // SQLite is the embedded database. The others are the services frame.Postgres and frame.MariaDB.
@@ -146,7 +145,7 @@ func (d *Database) Open() (*sql.DB, error) {
 
 func (d *Database) pool() (*sql.DB, error) {
 	if d.Driver == "mysql" {
-		return outbox.OpenMySQL(d.DSN)
+		return openMySQL(d.DSN)
 	}
 	if d.Link == nil || d.Service != frame.Postgres {
 		return sql.Open(d.Driver, d.DSN)
