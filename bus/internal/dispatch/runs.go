@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/rand"
 	"log/slog"
+	mathrand "math/rand/v2"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -60,7 +61,7 @@ func (r *runs) keep(running, live context.Context, db consume.Database) {
 		if failed = err != nil; failed {
 			r.log.DebugContext(live, "run not renewed", "error", err)
 		}
-		renew := time.After(pause)
+		renew := time.After(pause - mathrand.N(pause/8)) // subscriptions that renew together would each open a connection
 		if r.hints.SkipsRenewal() {
 			renew = nil
 		}
