@@ -40,6 +40,11 @@ func (b *execution) keptGroups(topic string) []string {
 	return groups
 }
 
+// isNew reports whether admit will treat this as the group's first start. b may be nil.
+func (b *beginner) isNew(ctx context.Context) bool {
+	return b != nil && swap.Kind(b.transport, b.Topic.Name()) != "" && b.readPast(ctx) == nil && b.first
+}
+
 // admit compares the subscription with its past, before it changes anything on the broker or in the inbox. It
 // returns an error for a first start that would lose or repeat events. After a change of the broker's kind, it
 // makes the group wait.

@@ -47,6 +47,12 @@ func TestDeploymentsThatLookLikeARenamedGroupStart(t *testing.T) {
 			shop.start("", "mail")
 			must(shop.t, second.started())
 		},
+		"two programs that each get a new group": func(shop *service) {
+			shop.serve("pasta", "", "mail", "search")
+			first, second := shop.launch("", "invoices", "mail"), shop.launch("", "reports", "search")
+			must(shop.t, first.started())
+			must(shop.t, second.started())
+		},
 		"a renamed service": func(shop *service) {
 			shop.name = "store"
 			shop.serve("pasta", "", "mail")
