@@ -114,10 +114,11 @@ func TestOnlyAHandlerThatRunsAgainMayChangeItsEvent(t *testing.T) {
 			})
 		}
 		const cause = `<"é">1` // JSON escapes it
-		first, changed := note{Key: "a", ID: "x"}, note{Key: "b", ID: "x", N: 2}
+		first, changed := note{Key: "a", ID: "x"}, note{Key: "a", ID: "x", N: 2}
 		check(t, run(cause, first))
 		check(t, run(cause, changed, changed))
 		check(t, run("2", first))
+		wantIDUsed(t, "another key, as from a second group", run(cause, note{Key: "b", ID: "x"}))
 		wantIDUsed(t, "another cause", run(`<"é">`, changed))
 		wantIDUsed(t, "two events of one run", run("3", note{ID: "y"}, note{ID: "y", N: 2}))
 	})

@@ -33,11 +33,12 @@ const (
 	notErased    = ` AND NOT ` + isErased
 )
 
-// isRival returns the condition for [rivalArgs]. A row with the same cause is not a rival, because a handler
-// that runs again may record other content. Payloads of two schema versions cannot be compared.
+// isRival returns the condition for [rivalArgs]. A row with the same cause may have another payload,
+// because a handler that runs again may record other content. Payloads of two schema versions cannot be
+// compared.
 func isRival(hasPayload string) string {
-	return withID + ` AND (type <> $3 OR replace(metadata, $5, '') = metadata
-  AND (partition_key <> $4 OR schema_version = $6 AND payload <> $7` + hasPayload + `))`
+	return withID + ` AND (type <> $3 OR partition_key <> $4
+  OR replace(metadata, $5, '') = metadata AND schema_version = $6 AND payload <> $7` + hasPayload + `)`
 }
 
 func rivalArgs(r *Row) []any {
