@@ -51,7 +51,7 @@ func showsOnlyALongWait(t *testing.T, broker transport.Transport) {
 	b, err := bus.New(broker, bus.WithInbox(in), bus.WithOutbox(box))
 	must(t, err)
 	must(t, newSaga().Register(b, box))
-	go b.Run(t.Context())
+	go b.Run(await.RarePolls(t.Context()))
 	defer b.Shutdown(t.Context())
 	<-b.Ready()
 	must(t, b.Pause(answers, "test"))

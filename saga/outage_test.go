@@ -72,7 +72,7 @@ func newService(t *testing.T, p transport.Transport) (_ *bus.Bus, _ *outbox.Outb
 	must(t, err)
 	return b, box, func() {
 		ended := make(chan error, 1)
-		go func() { ended <- b.Run(t.Context()) }()
+		go func() { ended <- b.Run(await.RarePolls(t.Context())) }()
 		t.Cleanup(func() { must(t, <-ended) })
 		<-b.Ready()
 	}

@@ -102,7 +102,7 @@ func deadlineRunsWith(t *testing.T, dir string, answersOn route.Topic, id string
 		}),
 	}}.Register(b, box))
 	ended := make(chan error)
-	go func() { ended <- b.Run(t.Context()) }()
+	go func() { ended <- b.Run(await.RarePolls(t.Context())) }()
 	record := func(topic *event.Topic) {
 		await.Virtual(5 * time.Second)
 		must(t, box.InTx(t.Context(), func(tx *sql.Tx) error { return box.Record(t.Context(), tx, topic, tick{id}) }))

@@ -113,7 +113,7 @@ func (k *kitchen) start(ctx context.Context, fail func(dish) error, opts ...bus.
 
 func (k *kitchen) run(ctx context.Context, b *bus.Bus) {
 	var running sync.WaitGroup
-	running.Go(func() { _ = b.Run(ctx) }) // a crash is an error
+	running.Go(func() { _ = b.Run(await.RarePolls(ctx)) }) // a crash is an error
 	k.t.Cleanup(running.Wait)
 	synctest.Wait()
 	if _, err := b.Ended(); ctx.Err() == nil {

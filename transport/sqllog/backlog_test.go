@@ -200,7 +200,7 @@ func TestWorkersThatWaitForAConnectionGetNoEventsBeyondTheBudget(t *testing.T) {
 				}
 				bus.Subscribe(b, documents, "index", c.handler)
 				ended := make(chan error)
-				go func() { ended <- b.Run(t.Context()) }()
+				go func() { ended <- b.Run(await.RarePolls(t.Context())) }()
 				t.Cleanup(func() { <-ended }) // it has cancelled handlers
 				await.Virtual(time.Second)
 				if n := read.Load(); n < c.least || n > c.most {

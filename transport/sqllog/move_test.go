@@ -119,7 +119,7 @@ func startCaller(t *testing.T, db *sql.DB) (*caller, *sqllog.Transport) {
 		return struct{}{}, ctx.Err()
 	}, nil))
 	ended := make(chan error, 1)
-	go func() { ended <- b.Run(t.Context()) }()
+	go func() { ended <- b.Run(await.RarePolls(t.Context())) }()
 	t.Cleanup(func() { <-ended }) // the database may be away
 	check(t, b.Publish(t.Context(), changes, versioned{1}, versioned{2}, versioned{3}))
 	await.That(t, "the call runs", func() bool { return c.calls.Load() == 1 })

@@ -115,7 +115,7 @@ func TestLongDelayDoesNotStopOtherKeys(t *testing.T) {
 		})
 		ctx, stop := context.WithCancel(t.Context())
 		ended := make(chan error, 1)
-		go func() { ended <- b.Run(ctx) }()
+		go func() { ended <- b.Run(await.RarePolls(ctx)) }()
 		<-b.Ready()
 		all := []event.Event{placed{"late"}}
 		for i := range events {

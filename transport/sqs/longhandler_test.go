@@ -45,7 +45,7 @@ func TestHandlerThatNeedsMoreThanTwelveHoursUsesUpItsAttempts(t *testing.T) {
 		}, bus.WithTimeout(0), bus.WithRetry(middleware.RetryPolicy{MaxAttempts: 2}), bus.WithDeadLetters(letters))
 		ctx, stop := context.WithCancel(t.Context())
 		ended := make(chan error, 1)
-		go func() { ended <- b.Run(ctx) }()
+		go func() { ended <- b.Run(await.RarePolls(ctx)) }()
 		<-b.Ready()
 		err = b.Publish(ctx, reports, reportDue{"monday"})
 		select {
@@ -86,7 +86,7 @@ func TestCallOfAnHourKeepsItsMessage(t *testing.T) {
 		}), bus.WithTimeout(2*time.Hour))
 		ctx, stop := context.WithCancel(t.Context())
 		ended := make(chan error, 1)
-		go func() { ended <- b.Run(ctx) }()
+		go func() { ended <- b.Run(await.RarePolls(ctx)) }()
 		<-b.Ready()
 		err = b.Publish(ctx, reports, reportDue{"monday"})
 		await.Virtual(time.Hour + 5*time.Minute)

@@ -103,7 +103,7 @@ func runMail(t *testing.T, d dialecttest.Database, register func(*bus.Bus, *even
 	must(t, err)
 	register(b, orders)
 	ended := make(chan error)
-	go func() { ended <- b.Run(t.Context()) }()
+	go func() { ended <- b.Run(await.RarePolls(t.Context())) }()
 	t.Cleanup(func() { <-ended })
 	<-b.Ready()
 	w := NewWatcher([]fleet.Service{{

@@ -72,7 +72,7 @@ func TestNoProgressInTheInboxIsCriticalUnlessEventsWaitOnPurpose(t *testing.T) {
 					}
 					return c.err
 				})
-				go b.Run(t.Context())
+				go b.Run(await.RarePolls(t.Context()))
 				defer b.Shutdown(t.Context())
 				<-b.Ready()
 				for key := range strings.FieldsSeq(c.keys) {

@@ -204,7 +204,7 @@ func startService(t *testing.T, d dialecttest.Database, processes int, place str
 		must(t, err)
 		register(b, s.topic, place, fn)
 		ended := make(chan error, 1)
-		go func() { ended <- b.Run(t.Context()) }()
+		go func() { ended <- b.Run(await.RarePolls(t.Context())) }()
 		t.Cleanup(func() { <-ended })
 		await.Receive(t, "the bus is ready", b.Ready())
 		s.buses = append(s.buses, b)

@@ -103,7 +103,7 @@ func (s *scene) handle(name string, fn func(context.Context, scanned) error) *at
 
 func (s *scene) run() {
 	ended := make(chan error, 1)
-	go func() { ended <- s.bus.Run(s.t.Context()) }()
+	go func() { ended <- s.bus.Run(await.RarePolls(s.t.Context())) }()
 	select {
 	case <-s.bus.Ready():
 		s.t.Cleanup(func() {

@@ -165,7 +165,7 @@ func (g *group) start(name string) (stop func()) {
 	}), bus.On(func(context.Context, chore) error { return nil }))
 	ctx, stop := context.WithCancel(g.t.Context())
 	ended := make(chan error, 1)
-	go func() { ended <- b.Run(ctx) }()
+	go func() { ended <- b.Run(await.RarePolls(ctx)) }()
 	g.t.Cleanup(func() {
 		if err := <-ended; err != nil {
 			g.t.Errorf("process %s: %v", name, err)

@@ -94,7 +94,7 @@ func (s *scene) start(api func(changed) bool, opts ...bus.Option) {
 
 func (s *scene) run(b *bus.Bus) {
 	ended := make(chan error, 1)
-	go func() { ended <- b.Run(s.t.Context()) }()
+	go func() { ended <- b.Run(await.RarePolls(s.t.Context())) }()
 	select {
 	case <-b.Ready():
 		s.t.Cleanup(func() { s.must(<-ended) })
