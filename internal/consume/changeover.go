@@ -66,7 +66,7 @@ func (c *Changeover) Plain(ctx context.Context, log *slog.Logger, env *event.Env
 	c.logged = c.logged || first
 	c.mu.Unlock()
 	if late {
-		return event.Contract(event.Disclose(fmt.Errorf("the event is plain, but the topic's producers encrypt since %s: let its producer encrypt too; "+
+		return event.Contract(event.Disclose(fmt.Errorf("the event is plain, but the topic's producers encrypt since %s: let its producer encrypt too, unless it was scheduled before; "+
 			"to handle it, set accept_plain under encryption (event.AcceptPlain), and redrive it", began.Format(time.DateOnly))))
 	}
 	if first {

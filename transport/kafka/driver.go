@@ -53,7 +53,7 @@ type Settings struct {
 // TopicSettings describe topics that the transport creates.
 type TopicSettings struct {
 	Partitions  int32         `config:"partitions" min:"0" doc:"Partitions of a new topic. 0 means the broker's default."`
-	Replication int16         `config:"replication" min:"0" doc:"Replicas of a new topic. 0 means the broker's default."`
+	Replication int16         `config:"replication" min:"0" doc:"Replicas of a new topic. 0 means the broker's default, but 3 if that is 1 and the cluster has three brokers."`
 	Retention   time.Duration `config:"retention" min:"0s" doc:"How long its records are kept. 0 means the broker's default."`
 }
 

@@ -289,7 +289,7 @@ func (g *Group) addInbox(in *inbox.Activity) {
 		g.note(Critical, "dead", deadText(in, g.Parked))
 	}
 	if in.Stale > 0 {
-		g.note(Warning, "stale", "It keeps stale events that it has not handled. Apply or discard them.")
+		g.note(Warning, "stale", "It keeps stale events that it has not handled. Redrive or discard them.")
 	}
 }
 

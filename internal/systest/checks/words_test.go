@@ -10,7 +10,7 @@ import (
 // The count is that of `wc -w`, so it includes code and the bars of tables.
 func TestManualDoesNotGrow(t *testing.T) {
 	t.Parallel()
-	const limit = 45_200
+	const limit = 36_800
 	var words int
 	for _, part := range []string{"guide", "operations", "reference"} {
 		pages, err := fs.Glob(os.DirFS(root), "docs/"+part+"/*.md")
