@@ -96,6 +96,18 @@ var figures = withDistance(withReplicas(withRiver(map[string]figure{
 	"quiet.trips.handle":  quiet(ours, frame.Trips),
 	"quiet.cpu.handle":    quiet(ours, frame.SessionCPU),
 
+	"redrive/live":      rate("recovery-redrive", "redrive, letters").over("live, letters"),
+	"redrive.held/live": rate("recovery-redrive", "redrive, held events").over("live, held events"),
+	"backfill/live":     rate("recovery-backfill", "backfill").over("live"),
+	"redrive.ms":        {experiment: "recovery-ids", side: "postgres, many ids", metric: "ms/redrive"},
+
+	"bulk":        rate("bulk", "Record"),
+	"bulk/river":  rate("bulk", "Record").over(river),
+	"sqlite":      rate("wholepath-sqlite", ours),
+	"sqlite.each": rate("wholepath-sqlite", "seambus, Each"),
+	"large/river": rate("large-path", "seambus").over("river"),
+	"ten/river":   rate("ten-replicas", ours).over(river),
+
 	"watch.watcher/handler": {experiment: "watch-latency", side: "watcher", by: "handler", metric: frame.P50},
 	"watch.added":           {experiment: "watch-idle", side: ours, metric: "added round trips/s"},
 })))

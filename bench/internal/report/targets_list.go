@@ -11,7 +11,10 @@ func ordinaryTargets() []target {
 		{text: "The same with 10 replicas", figure: figures["trips.10"], most: 17},
 		{text: "Processor time for an event with 10 replicas, relative to v0.7.0", figure: figures["cpu.10/base"], most: 0.65},
 		{text: "Median time from commit to handler with 10 replicas, relative to River", figure: figures["delay.10/river"], most: 0.6},
-		{text: "Highest rate of `Handle` with 10 replicas, relative to River", figure: rate("ten-replicas", ours).over(river), least: 0.7},
+		{
+			text: "Highest rate of `Handle` with 10 replicas, relative to River", figure: rate("ten-replicas", ours).over(river), least: 0.7,
+			cause: "each replica relays and reads a tenth of the keys, so fewer events share a statement",
+		},
 		{text: "Rate of a handler of 20 ms beside 7 idle subscriptions, relative to its rate alone", figure: figures["beside 7"], least: 0.85},
 		{text: "The same beside 99", figure: figures["beside 99"], least: 0.85},
 		{text: "Connections of 3 idle replicas with 20 subscriptions, mean of a minute", figure: figures["idle.connections"], most: 15},
@@ -21,12 +24,13 @@ func ordinaryTargets() []target {
 
 // headline returns the targets of one process on PostgreSQL. There are at most twelve.
 func headline() []target {
+	const trigger = "the trigger that keeps the order of commits costs about a tenth of the rate, and the indexes for searches a twentieth"
 	return []target{
-		{text: "Whole path, `Send` and `Writes` relative to River", figure: figures["writes/river"], least: 1.5},
-		{text: "The same with a simulated delay", figure: figures["far.writes/river"], least: 1.5},
+		{text: "Whole path, `Send` and `Writes` relative to River", figure: figures["writes/river"], least: 1.5, cause: trigger},
+		{text: "The same with a simulated delay", figure: figures["far.writes/river"], least: 1.5, cause: trigger},
 		{text: "Producer alone, `Send` relative to River", figure: figures["producer.writes/river"], least: 1.3},
 		{text: "Draining a backlog, `Writes` relative to River", figure: figures["backlog.writes/river"], least: 3},
-		{text: "Three groups, `Send` and `Writes` relative to River", figure: figures["groups.writes/river"], least: 1.8},
+		{text: "Three groups, `Send` and `Writes` relative to River", figure: figures["groups.writes/river"], least: 1.8, cause: trigger},
 		{text: "Round trips for an event, `Send` and `Writes`", figure: figures["trips.writes"], most: 2.5},
 		{text: "Whole path, `Send` and `Writes` relative to River with hand-written SQL", figure: figures["writes/river SQL"]},
 		{text: "Whole path, `InTx` and `Handle` relative to River", figure: figures["handle/river"]},
@@ -120,7 +124,10 @@ func backlogTargets() []target {
 		{text: "The same with a deadline for each instance", figure: rate("backlog-saga", "saga with deadlines").over("Handle"), least: 0.5},
 		{text: "A redrive until its events are handled, relative to a live backlog", figure: rate("recovery-redrive", "redrive, letters").over("live, letters"), least: 0.6},
 		{text: "The same with events held behind the letters", figure: rate("recovery-redrive", "redrive, held events").over("live, held events"), least: 0.6},
-		{text: "A backfill, relative to a live backlog", figure: rate("recovery-backfill", "backfill").over("live"), least: 0.7},
+		{
+			text: "A backfill, relative to a live backlog", figure: rate("recovery-backfill", "backfill").over("live"), least: 0.7,
+			cause: "each past event is first stored in the table of dead letters, which has 13 indexes",
+		},
 		{text: "Commands about one event, key or page, with ten times the rows, relative to their time before", most: 1.5,
 			figure: figure{experiment: "commands", side: "large tables", by: "small tables", metric: "ms for all commands"}},
 		{text: "A redrive behind a million ids on PostgreSQL, ms for each letter", figure: behindIDs("postgres"), most: 2},
