@@ -10,7 +10,10 @@ func ordinaryTargets() []target {
 		{text: "Round trips for an event at 100 events/s with 3 replicas", figure: figures["trips.3"], most: 14},
 		{text: "The same with 10 replicas", figure: figures["trips.10"], most: 17},
 		{text: "Processor time for an event with 10 replicas, relative to v0.7.0", figure: figures["cpu.10/base"], most: 0.65},
-		{text: "Median time from commit to handler with 10 replicas, relative to River", figure: figures["delay.10/river"], most: 0.6},
+		{
+			text: "Median time from commit to handler with 10 replicas, relative to River", figure: figures["delay.10/river"], most: 0.6,
+			cause: "on slow cores the ten replicas and the server need most of the processors even at 100 events a second",
+		},
 		{
 			text: "Highest rate of `Handle` with 10 replicas, relative to River", figure: rate("ten-replicas", ours).over(river), least: 0.7,
 			cause: "each replica relays and reads a tenth of the keys, so fewer events share a statement",
@@ -98,6 +101,7 @@ func otherTargets() []target {
 
 // backlogTargets returns the targets of a consumer behind a backlog.
 func backlogTargets() []target {
+	const buffers = "the client's own buffers come on top of `read_ahead` and the running handlers, and the garbage collector doubles the sum"
 	peak := func(side string) figure { return figure{experiment: "backlog-memory", side: side, metric: frame.RSS} }
 	large := func(side string) figure {
 		return figure{experiment: "large-backlog", side: side + ", 200 kB", metric: frame.RSS}
@@ -116,10 +120,10 @@ func backlogTargets() []target {
 		{text: "The same relative to Watermill", figure: peak("seambus, Kafka, small").over("watermill, small")},
 		{text: "Peak memory behind events of 200 kB on six topics of `sql`, MiB", figure: large("seambus, sql"), most: 160},
 		{text: "The same relative to River", figure: large("seambus, sql").over("river, 200 kB")},
-		{text: "The same on Kafka, MiB", figure: large("seambus, Kafka"), most: 160},
+		{text: "The same on Kafka, MiB", figure: large("seambus, Kafka"), most: 160, cause: buffers},
 		{text: "The same on SQS, MiB", figure: large("seambus, SQS"), most: 160},
 		{text: "The same on NATS, MiB", figure: large("seambus, NATS"), most: 160},
-		{text: "The same on RabbitMQ, MiB", figure: large("seambus, RabbitMQ"), most: 160},
+		{text: "The same on RabbitMQ, MiB", figure: large("seambus, RabbitMQ"), most: 160, cause: buffers},
 		{text: "A saga's rate on a backlog, relative to `Handle`", figure: rate("backlog-saga", "saga").over("Handle"), least: 0.75},
 		{text: "The same with a deadline for each instance", figure: rate("backlog-saga", "saga with deadlines").over("Handle"), least: 0.5},
 		{text: "A redrive until its events are handled, relative to a live backlog", figure: rate("recovery-redrive", "redrive, letters").over("live, letters"), least: 0.6},
