@@ -64,3 +64,17 @@ func TestDoRepeatsARequestHoweverItCommitsAndWhateverItReturns(t *testing.T) {
 		}
 	}
 }
+
+func TestRequestThatRecordsNothingDoesNotUseUpTheCrashAfterACommit(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		k := bustest.New(t)
+		k.CrashAt(bustest.Committed)
+		k.Do(k.DB().PingContext)
+		k.Do(func(ctx context.Context) error { return k.Outbox().InTx(ctx, func(*sql.Tx) error { return nil }) })
+		k.Do(func(ctx context.Context) error {
+			return k.Outbox().InTx(ctx, func(tx *sql.Tx) error { return k.Outbox().Record(ctx, tx, orders, shipped{7}) })
+		})
+		k.Recorded().Want(2) // the request has no id
+	})
+}

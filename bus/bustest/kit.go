@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"github.com/jackc/pgx/v5/pgxpool"
 
@@ -84,6 +85,7 @@ func New(tb testing.TB, opts ...Option) *Kit {
 	k := &Kit{
 		tb: tb, cfg: configure(opts), bubble: inBubble(), changed: make(chan struct{}, 1),
 		processes: processes{lives: make(map[*life]struct{}), calls: make(map[chan struct{}]struct{})},
+		replays:   replays{blocked: make(map[place]time.Time)},
 		seen:      newJournal(), faults: faults{delayed: make(map[place]bool)},
 	}
 	if k.cfg.server != nil {
@@ -286,8 +288,8 @@ func (k *Kit) Publish(topic *event.Topic, events ...event.Event) {
 // Do calls fn, which is code under test that records events. It fails the test if fn returns an
 // error. After an injected crash Do calls fn again, like a client that got no answer, whatever fn has
 // returned. The first transaction may have been committed, so the events need ids of their own
-// ([event.Identified]). fn must use its context; the kit injects crashes through it. If fn commits
-// a transaction of its own, it reaches [Committed] when it returns.
+// ([event.Identified]). fn must use its context; the kit injects crashes through it. fn reaches
+// [Committed] only after it has recorded an event; with a transaction of its own, when it returns.
 func (k *Kit) Do(fn func(ctx context.Context) error) {
 	k.tb.Helper()
 	for {
@@ -304,11 +306,14 @@ func (k *Kit) Do(fn func(ctx context.Context) error) {
 
 // request calls fn once, and reports whether an injected crash has interrupted it.
 func (k *Kit) request(fn func(ctx context.Context) error) (crashed bool, err error) {
-	var died, committed atomic.Bool
+	var died, recorded atomic.Bool
 	hook := k.hook(nil)
 	ctx := crash.With(k.withHeaders(), func(ctx context.Context, p crash.Point) error {
-		if p == crash.Committed {
-			committed.Store(true)
+		if p == crash.Recorded {
+			recorded.Store(true)
+		}
+		if p == crash.Committed && !recorded.Swap(false) {
+			return nil // the crash is left for a request that records
 		}
 		err := hook(ctx, p)
 		if err != nil {
@@ -316,7 +321,7 @@ func (k *Kit) request(fn func(ctx context.Context) error) (crashed bool, err err
 		}
 		return err
 	})
-	if err = fn(ctx); err == nil && !died.Load() && !committed.Load() {
+	if err = fn(ctx); err == nil && !died.Load() {
 		err = crash.At(ctx, crash.Committed)
 	}
 	return died.Load(), err

@@ -4,3 +4,24 @@
   new: //go:build go1.26
   package: internal/systest/checks
   test: TestKitBringsItsSQLiteDriverUnlessATagLeavesItOut
+
+- promise: Settle does not wait for a deadline that needs an operator.
+  file: bus/bustest/replays.go
+  old: "n > r.countBlocked(s, since)"
+  new: "n > 0"
+  package: saga
+  test: TestSettleWaitsForADeadlineUnlessItNeedsAnOperator
+
+- promise: Settle waits for a deadline that an operator has freed.
+  file: bus/bustest/replays.go
+  old: "at.After(since) && "
+  new: ""
+  package: saga
+  test: TestSettleWaitsForADeadlineUnlessItNeedsAnOperator
+
+- promise: A request that records nothing does not use up the crash after a commit.
+  file: bus/bustest/kit.go
+  old: "&& !recorded.Swap(false)"
+  new: "&& !recorded.Swap(false) && false"
+  package: bus/bustest
+  test: TestRequestThatRecordsNothingDoesNotUseUpTheCrashAfterACommit
