@@ -47,6 +47,8 @@ SELECT concat('s', n), 'order', CASE n % 3 WHEN 0 THEN 'open' WHEN 1 THEN 'waiti
 			d.WantFewReads(t, db, "the gauges", few, func() error { _, err := in.GroupBacklogs(ctx, inboxstore.MaxBacklog); return err })
 			d.WantFewReads(t, db, "the exact counts", few, func() error { _, err := in.Backlogs(ctx); return err })
 		}
+		d.Exec(t, db, `UPDATE seambus_parked SET state = 'dead'`) // these letters hold no key
+		d.Analyze(t, db)
 		d.WantFewReads(t, db, "a saga's look at its queue", few, func() error { _, err := inboxstore.NewQueueReader(db, of).Queued(ctx, "billing"); return err })
 	})
 }

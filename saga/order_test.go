@@ -229,8 +229,7 @@ func TestDeadlineDoesNotPassItsHeldAnswer(t *testing.T) {
 				must(t, hasLog(k.DB(), "after x 1m"))
 				wantText(t, waitOf(t, k.Bus()), "events of its instance are held")
 				fixed.Store(true)
-				_, err := c.decide(&k.Inbox().Operator, t.Context(), inbox.Order{Filter: inbox.Filter{Group: "test"}, By: "test", Why: "fixed"})
-				must(t, err)
+				k.orderAll(t, c.decide)
 				k.wait(3 * time.Minute)
 				must(t, hasLog(k.DB(), c.want))
 			})
@@ -238,7 +237,133 @@ func TestDeadlineDoesNotPassItsHeldAnswer(t *testing.T) {
 	}
 }
 
-func TestHeldEventThatCannotBeReadDelaysNoDeadline(t *testing.T) {
+// orderAll redrives or discards all letters of the saga.
+func (k kit) orderAll(t *testing.T, decide func(*inbox.Operator, context.Context, inbox.Order) (inbox.Outcome, error)) {
+	_, err := decide(&k.Inbox().Operator, t.Context(), inbox.Order{Filter: inbox.Filter{Group: "test"}, By: "test", Why: "fixed"})
+	must(t, err)
+}
+
+type newerCommand struct{ command }
+
+func (newerCommand) SchemaVersion() string { return "2" }
+
+func TestDeadlineDoesNotPassADeadLetterOfItsInstance(t *testing.T) {
+	testlevel.Long(t)
+	const alone, both = "after x 1m", "after x 1m, due x"
+	for name, c := range map[string]struct {
+		answer event.Event
+		after  time.Duration
+		onDead bus.OnDead
+		want   string
+	}{
+		"its step fails":           {answer: do("fail"), onDead: bus.HoldKey, want: alone},
+		"it cannot be read":        {answer: newerCommand{do("paid")}, onDead: bus.HoldKey, want: alone},
+		"it has another key":       {answer: newerCommand{command{ID: "b"}}, onDead: bus.HoldKey, want: both},
+		"it is after the deadline": {answer: newerCommand{do("paid")}, after: 61 * time.Second, onDead: bus.HoldKey, want: both},
+		"it holds no key":          {answer: do("fail"), onDead: bus.PassKey, want: both},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := newSaga()
+			s.DeadlineWait = time.Minute
+			inKit(t, s, func(t *testing.T, k kit) {
+				k.send(starts, do("after x 1m"))
+				resume := k.pause(t, deadlines)
+				await.Virtual(c.after)
+				k.Record(event.NewTopic(answers.Name(), c.answer), c.answer)
+				await.Virtual(time.Second)
+				resume()
+				await.Virtual(3 * time.Minute)
+				k.DeadLettered().Want(1)
+				must(t, hasLog(k.DB(), c.want))
+				k.orderAll(t, (*inbox.Operator).Discard)
+				k.wait(time.Minute)
+				must(t, hasLog(k.DB(), both))
+			}, bus.WithOnDead(c.onDead))
+		})
+	}
+}
+
+// charge has one key for all instances.
+type charge struct{ Command command }
+
+func (charge) EventType() string    { return "charge" }
+func (charge) PartitionKey() string { return "customer" }
+
+func TestDeadlineDoesNotPassAnAnswerBehindAnEventOfAnInstanceThatWaits(t *testing.T) {
+	testlevel.Long(t)
+	charges := event.NewTopic("charges", charge{})
+	s := newSaga(saga.On(charges, func(c charge) string { return c.Command.ID }, func(ctx context.Context, in *instance, c charge) error {
+		return obey(ctx, in, c.Command)
+	}))
+	s.DeadlineWait = time.Minute
+	inKit(t, s, func(t *testing.T, k kit) {
+		k.send(starts, command{ID: "b", Do: "after x 10s"})
+		k.send(answers, command{ID: "b", Do: "fail"}, command{ID: "b", Do: "held"})
+		await.Virtual(20 * time.Second)
+		k.Record(starts, do("after x 10s"))
+		k.Record(charges, charge{command{ID: "b", Do: "late"}}, charge{do("paid")})
+		await.Virtual(3 * time.Minute)
+		must(t, hasLog(k.DB(), "after x 10s"))
+		k.Settle()
+		k.orderAll(t, (*inbox.Operator).Discard)
+		k.Settle()
+		must(t, hasLog(k.DB(), "after x 10s, paid, due x"))
+	})
+}
+
+func TestDeadlinePassesAnAnswerThatFailsForLongerThanTheLimit(t *testing.T) {
+	s := newSaga(saga.On(results, command.PartitionKey, func(context.Context, *instance, command) error {
+		return event.RetryAfter(errors.New("not yet"), time.Hour)
+	}))
+	s.DeadlineWait = time.Minute
+	inKit(t, s, func(t *testing.T, k kit) {
+		k.send(starts, do("after x 10s"))
+		k.Record(results, do("one"))
+		await.Virtual(time.Minute)
+		must(t, hasLog(k.DB(), "after x 10s"))
+		await.Virtual(time.Minute)
+		must(t, hasLog(k.DB(), "after x 10s, due x"))
+	})
+}
+
+func TestSettleWaitsForADeadlineUnlessItNeedsAnOperator(t *testing.T) {
+	testlevel.Long(t)
+	t.Parallel()
+	for name, c := range map[string]struct {
+		decide  func(*inbox.Operator, context.Context, inbox.Order) (inbox.Outcome, error)
+		answers []event.Event
+		want    string
+	}{
+		"redrive":                {(*inbox.Operator).Redrive, []event.Event{do("one"), do("two")}, "after x 1m, one, two, due x, late"},
+		"discard":                {(*inbox.Operator).Discard, []event.Event{do("one"), do("two")}, "after x 1m, two, due x, late"},
+		"discard the only event": {(*inbox.Operator).Discard, []event.Event{do("one")}, "after x 1m, due x, late"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				var fixed atomic.Bool
+				k := kit{bustest.New(t, bustest.WithPatience(5*time.Minute))}
+				must(t, newSaga(saga.On(results, command.PartitionKey, func(ctx context.Context, in *instance, c command) error {
+					if !fixed.Load() {
+						return event.Permanent(errors.New("never"))
+					}
+					return obey(ctx, in, c)
+				})).Register(k.Bus(), k.Outbox()))
+				k.Start()
+				k.send(starts, do("after x 1m"))
+				k.send(results, c.answers...)
+				k.Advance(2 * time.Minute)
+				k.send(answers, do("late"))
+				must(t, hasLog(k.DB(), "after x 1m"))
+				fixed.Store(true)
+				k.orderAll(t, c.decide)
+				k.Settle()
+				must(t, hasLog(k.DB(), c.want))
+			})
+		})
+	}
+}
+
+func TestHeldEventThatCannotBeReadDelaysNoOtherDeadline(t *testing.T) {
 	inKit(t, newSaga(), func(t *testing.T, k kit) {
 		k.send(starts, do("after x 1m"))
 		k.Record(event.NewTopic(answers.Name(), unknownAnswer{}), unknownAnswer{}, unknownAnswer{})

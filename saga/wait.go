@@ -112,6 +112,9 @@ func (w *waiter) deliver(msg *message.Message, topic string, next message.Handle
 			if problem := c.view.Problem(d.id, d.at, c.parked); problem != "" {
 				shown.add(d, w.why(c, problem))
 			}
+			if c.view.Held(d.id, d.at, c.parked) {
+				consume.Of(msg).BlockedAt = c.view.Began
+			}
 			return w.postpone(msg, w.why(c, reason))
 		}
 	}
@@ -146,13 +149,14 @@ func (w *waiter) await(ctx context.Context, c *clearance, patience time.Duration
 		reason = c.view.Blocks(d.id, d.at, c.parked)
 		// The time while the service was stopped does not count, because the backlog grew then.
 		tooLong := min(c.view.Waited(c.parked), time.Since(w.began())) >= w.limit
-		if reason != "" && tooLong && !c.view.Held(d.id, d.at, c.parked) {
+		held := c.view.Held(d.id, d.at, c.parked) // this may take days, so it must not occupy a worker
+		if reason != "" && tooLong && !held {
 			w.log.WarnContext(ctx, "deadline has waited too long, and runs before earlier events",
 				"saga", w.saga, "id", d.id, "deadline", d.name, "limit", w.limit, "reason", reason)
 			c.expired = true
 			return "", nil
 		}
-		if reason == "" || !time.Now().Before(end) {
+		if reason == "" || held || !time.Now().Before(end) {
 			return reason, nil
 		}
 		if !clock.Sleep(ctx, backlog.Pause) {

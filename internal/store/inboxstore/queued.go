@@ -22,45 +22,39 @@ func NewQueueReader(db *sql.DB, d dialect.Dialect) *QueueReader {
 	return &QueueReader{db: db, run: dbpool.NewRunner(db, d, dialect.DefaultPrefix).Within(dbpool.Patience)}
 }
 
-// Queued is a parked event that will reach its handler.
+// Queued is a parked event that has a place in its lane.
 type Queued struct {
 	Sequence        int64
 	Topic, Lane, ID string
 	// Waited is the time since the event was parked.
 	Waited time.Duration
-	// Held is true if the event was parked behind another one, and has had no attempt. Redriven is true
-	// if it was a dead letter.
-	Held, Redriven bool
-	// Tried is the time since the first attempt. It is very long if the event has had none.
+	// Dead is true for a dead letter. Redriven is true if the event was one.
+	Dead, Redriven bool
+	// Tried is the time since the first counted attempt, or zero.
 	Tried time.Duration
 }
 
-// Queued returns the events of a group that are held or wait for their replay, in their order.
+const queuedColumns = `p.seq, p.topic, p.partition_key, p.event_id, p.state, p.revision, p.parked_at, p.first_attempt, ` + dialect.NowMicros
+
+// Queued returns the events of a group that are held, wait for their replay, or hold a key as dead letters, in
+// their order. It finds the letters through their lanes, because a group may have many that hold nothing. One
+// statement reads all, so it misses no event whose state changes meanwhile.
 func (s *QueueReader) Queued(ctx context.Context, group string) ([]Queued, error) {
 	all, err := dbpool.Collect(ctx, s.run.Within(dbpool.LongPatience), s.db, func(rows *sql.Rows) (q Queued, err error) {
 		var state State
 		var revision int
-		var parked, first, now int64
+		var parked, now int64
+		var first sql.NullInt64
 		err = rows.Scan(&q.Sequence, &q.Topic, &q.Lane, &q.ID, &state, &revision, &parked, &first, &now)
-		q.Waited, q.Tried = time.Duration(now-parked)*time.Microsecond, time.Duration(now-first)*time.Microsecond
-		q.Held, q.Redriven = state == StateHeld, revision > 0
+		q.Waited, q.Tried = time.Duration(now-parked)*time.Microsecond, time.Duration(now-cmp.Or(first.Int64, now))*time.Microsecond
+		q.Dead, q.Redriven = state == StateDead, revision > 0
 		return q, err
-	}, `SELECT seq, topic, partition_key, event_id, state, revision, parked_at, coalesce(first_attempt, 0), `+dialect.NowMicros+`
-FROM seambus_parked {index seambus_parked_groups} WHERE grp = $1 AND `+Replay.allowed(), group)
-	// With ORDER BY the database might choose an index that also has the dead letters.
+	}, `SELECT `+queuedColumns+` FROM seambus_parked p {index seambus_parked_groups} WHERE grp = $1 AND `+Replay.allowed()+`
+UNION ALL SELECT `+queuedColumns+` FROM seambus_held h {sqlite CROSS JOIN}{postgres JOIN}{mysql STRAIGHT_JOIN} seambus_parked p {index seambus_parked_key}
+  ON p.partition_key = h.partition_key AND p.grp = h.grp AND p.topic = h.topic WHERE h.grp = $1 AND p.state = 'dead' AND p.holds = 1`, group)
+	// With ORDER BY the database might choose an index that has all dead letters.
 	slices.SortFunc(all, func(a, b Queued) int { return cmp.Compare(a.Sequence, b.Sequence) })
 	return all, err
-}
-
-// HeldLanes returns the lanes of a group that wait for an operator, or for the end of a backfill.
-func (s *QueueReader) HeldLanes(ctx context.Context, group string) (held map[Lane]bool, _ error) {
-	held = make(map[Lane]bool)
-	return held, s.run.Within(dbpool.LongPatience).Rows(ctx, s.db, func(rows *sql.Rows) error {
-		l := Lane{Group: group}
-		err := rows.Scan(&l.Topic, &l.Key)
-		held[l] = true
-		return err
-	}, `SELECT topic, partition_key FROM seambus_held WHERE grp = $1 AND state = 'held'`, group)
 }
 
 // BySequences returns those of the parked events that still exist and can be read.

@@ -155,3 +155,17 @@
   package: saga
   test: TestDeadlinesWaitInAChangeOfBrokerOnlyIfAStepIsSkipped
   level: all
+
+- promise: A deadline does not pass a dead letter of its instance.
+  file: internal/store/inboxstore/queued.go
+  old: "AND p.holds = 1"
+  new: "AND p.holds = 2"
+  package: saga
+  test: TestDeadlineDoesNotPassADeadLetterOfItsInstance
+
+- promise: A deadline does not pass an answer behind an event that the saga has postponed.
+  file: internal/store/inboxstore/queued.go
+  old: "cmp.Or(first.Int64, now)"
+  new: "first.Int64"
+  package: saga
+  test: TestDeadlineDoesNotPassAnAnswerBehindAnEventOfAnInstanceThatWaits

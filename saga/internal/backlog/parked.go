@@ -1,6 +1,7 @@
 package backlog
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -26,9 +27,9 @@ type parkedEvent struct {
 	recorded time.Time
 }
 
-// readParked adds the events that wait in the inbox: retries, held keys and repairs. They delay only
-// the deadlines of their own instances. Dead letters delay none, and neither does an event behind one
-// if its instance is unknown.
+// readParked adds the events that wait in the inbox: retries, repairs, held keys and their dead letters.
+// They delay only the deadlines of their own instances. If an event cannot be read, its key counts as the
+// id of its instance. It then also delays all other deadlines, unless it waits for an operator.
 func (r *Reader) readParked(ctx context.Context, v *View) error {
 	for _, topic := range r.cfg.Topics {
 		if awaits, err := r.cfg.Inbox.AwaitsPast(ctx, r.cfg.Group, topic); err != nil {
@@ -46,10 +47,6 @@ func (r *Reader) readParked(ctx context.Context, v *View) error {
 	}
 	queued = slices.DeleteFunc(queued, func(q inboxstore.Queued) bool { return r.topics[q.Topic] == nil })
 	if err := r.decodeNew(ctx, queued); err != nil {
-		return err
-	}
-	stopped, err := r.stoppedLanes(ctx, queued)
-	if err != nil {
 		return err
 	}
 	reasons := make(map[string]string)
@@ -73,32 +70,21 @@ func (r *Reader) readParked(ctx context.Context, v *View) error {
 			heads[l] = q
 		}
 		p := pending{since: latest[l], reason: reasons[q.Topic], lane: l}
-		switch {
-		case e.instance != "":
-			p.held = r.outlastsLimit(heads[l])
-			v.byInstance[e.instance] = append(v.byInstance[e.instance], p)
-		case !stopped[inboxstore.Lane{Group: r.cfg.Group, Topic: q.Topic, Key: q.Lane}]:
+		if e.instance == "" && !heads[l].Dead {
 			v.anyInstance = append(v.anyInstance, p)
 		}
+		id := cmp.Or(e.instance, q.Lane)
+		p.held = r.outlastsLimit(heads[l])
+		v.byInstance[id] = append(v.byInstance[id], p)
 	}
 	return nil
 }
 
-// stoppedLanes returns the lanes that wait for an operator. They matter only for events whose instance
-// is unknown, so usually it asks nothing.
-func (r *Reader) stoppedLanes(ctx context.Context, queued []inboxstore.Queued) (map[inboxstore.Lane]bool, error) {
-	unknown := func(q inboxstore.Queued) bool { return r.parked[parkedKey{q.Sequence, q.ID}].instance == "" }
-	if !slices.ContainsFunc(queued, unknown) {
-		return nil, nil
-	}
-	return r.cfg.Inbox.HeldLanes(ctx, r.cfg.Group)
-}
-
 // outlastsLimit reports whether a deadline waits for the lane with this first event, however long it has
-// waited. It does while a dead letter holds the lane, and also after the operator's decision: the
-// released events need time for their attempts.
+// waited. It does unless this event has failed for longer than the limit. A redriven event gets all its
+// attempts again.
 func (r *Reader) outlastsLimit(head inboxstore.Queued) bool {
-	return head.Held || head.Redriven || head.Tried < r.cfg.Limit
+	return head.Dead || head.Redriven || head.Tried < r.cfg.Limit
 }
 
 // decodeNew makes r.parked describe the queued events. It reads each payload only once.

@@ -116,7 +116,7 @@ func (v *View) Blocks(id string, deadline time.Time, own int64) string {
 	return v.reason(id, deadline, own, func(pending) bool { return true })
 }
 
-// Held reports whether a deadline must wait even after [Config.Limit], for a held event of its instance.
+// Held reports whether a deadline must wait even after [Config.Limit], for an event of its instance in the inbox.
 func (v *View) Held(id string, deadline time.Time, own int64) bool {
 	return v.reason(id, deadline, own, func(p pending) bool { return p.held }) != ""
 }
