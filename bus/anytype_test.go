@@ -157,6 +157,33 @@ func TestTheVersionInABodyGuardsItsOwnKeyOnly(t *testing.T) {
 	}
 }
 
+// The decoder sets no key, so that of the broker counts. The first event waits in the inbox for its retry.
+func TestTheVersionInABodyKeepsTheOrderOfTheBrokersKey(t *testing.T) {
+	t.Parallel()
+	for key, stale := range map[string]int{"a": 1, "item-a": 0} {
+		synctest.Test(t, func(t *testing.T) {
+			k, back := bustest.New(t), time.Now().Add(time.Second)
+			decode := func(msg *message.Message) (*event.Envelope, error) {
+				return &event.Envelope{ID: msg.UUID, Type: msg.Metadata["kind"], Data: msg.Payload}, nil
+			}
+			bus.Subscribe(k.Bus(), stockTopic, "shop", bus.WithDecoder(decode), bus.OnAny(func(_ context.Context, e *event.Envelope) error {
+				if e.ID == "1" && time.Now().Before(back) {
+					return bus.RetryAfter(errNoStock, 10*time.Second)
+				}
+				return nil
+			}))
+			k.Start()
+			for i, e := range [][2]string{{"stock.level", `{"item":"a","version":3}`}, {"stock.counted", `{"Item":"a"}`}, {"stock.level", `{"item":"a","version":2}`}} {
+				msg := message.NewMessage(fmt.Sprint(i+1), []byte(e[1]))
+				msg.Metadata = message.Metadata{"kind": e[0], event.MetaPartitionKey: key}
+				must(t, k.Transport().Publisher().Publish("stock", msg))
+			}
+			k.Advance(time.Minute)
+			k.Handled().WantIDs([]string{"1", "2", "3"}[:3-stale]...)
+		})
+	}
+}
+
 func TestAScheduledEventGetsNoVersionFromItsBodyButAnInsertedOneDoes(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {

@@ -1,7 +1,11 @@
 package event_test
 
 import (
+	"cmp"
+	"crypto/sha256"
 	"errors"
+	"fmt"
+	"path"
 	"testing"
 
 	"github.com/ThreeDotsLabs/watermill/message"
@@ -16,12 +20,19 @@ func TestAnIDThatADecoderBuildsFromAnEmptyUUIDIsRefused(t *testing.T) {
 		id      func(*message.Message) string
 		refused bool
 	}{
-		"from an empty UUID": {"", func(m *message.Message) string { return "legacy-" + m.UUID }, true},
-		"from a UUID":        {"u1", func(m *message.Message) string { return "legacy-" + m.UUID }, false},
-		"from the body":      {"", func(m *message.Message) string { return "legacy-" + string(m.Payload) }, false},
-		"a random one":       {"", func(*message.Message) string { return event.NewID() }, false},
+		"a prefix":                   {"", func(m *message.Message) string { return "legacy-" + m.UUID }, true},
+		"a prefix that the body has": {"", func(m *message.Message) string { return "order-" + m.UUID }, true},
+		"the body and the UUID":      {"", func(m *message.Message) string { return string(m.Payload) + m.UUID }, true},
+		"a path":                     {"", func(m *message.Message) string { return path.Join("orders", m.UUID) }, true},
+		"a digest":                   {"", func(m *message.Message) string { return fmt.Sprintf("%x", sha256.Sum256([]byte(m.UUID))) }, true},
+		"from a UUID":                {"u1", func(m *message.Message) string { return "legacy-" + m.UUID }, false},
+		"from the body":              {"", func(m *message.Message) string { return "legacy-" + string(m.Payload) }, false},
+		"the body in its place":      {"", func(m *message.Message) string { return "legacy-" + cmp.Or(m.UUID, string(m.Payload)) }, false},
+		"a header in its place":      {"", func(m *message.Message) string { return cmp.Or(m.UUID, m.Metadata["event_id"]) }, false},
+		"a random one":               {"", func(*message.Message) string { return event.NewID() }, false},
 	} {
-		msg := message.NewMessage(c.uuid, []byte("41"))
+		msg := message.NewMessage(c.uuid, []byte("order-41"))
+		msg.Metadata["event_id"] = "7"
 		event.Attach(msg, func(m *message.Message) (*event.Envelope, error) { return &event.Envelope{ID: c.id(m)}, nil })
 		if _, err := event.Of(msg); errors.Is(err, event.ErrContract) != c.refused {
 			t.Errorf("%s: got %v", name, err)

@@ -1,7 +1,6 @@
 package event
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"errors"
@@ -262,10 +261,14 @@ func callDecoder(decode Decoder, msg *message.Message) (env *Envelope, err error
 	return decode(msg)
 }
 
+// trialUUID shows where a decoder puts the UUID of a message into the id.
+const trialUUID = "5ea3b050-0000-4000-8000-000000000001"
+
 // dropIDOfNothing removes an id that a decoder has built from an empty UUID, as in "legacy-" + msg.UUID. All such
-// messages would get one id, and an inbox would drop them as copies.
+// messages would get one id, and an inbox would drop them as copies. The id stays if the decoder has put
+// something in the place of the UUID, as in cmp.Or(msg.UUID, body.ID).
 func (p *parsed) dropIDOfNothing(decode Decoder) {
-	if p.err != nil || p.env == nil || p.msg.UUID != "" || p.env.ID == p.msg.Metadata[MetaID] || bytes.Contains(p.msg.Payload, []byte(p.env.ID)) {
+	if p.err != nil || p.env == nil || p.msg.UUID != "" || p.env.ID == p.msg.Metadata[MetaID] {
 		return
 	}
 	idWith := func(uuid string) string {
@@ -276,7 +279,9 @@ func (p *parsed) dropIDOfNothing(decode Decoder) {
 		}
 		return p.env.ID
 	}
-	if idWith("trial") != p.env.ID && idWith("") == p.env.ID { // the second call tells a random id apart
+	id := idWith(trialUUID)
+	replaced := strings.Contains(id, trialUUID) && len(p.env.ID) > len(id)-len(trialUUID)
+	if id != p.env.ID && !replaced && idWith("") == p.env.ID { // the second call tells a random id apart
 		p.own = *p.env
 		p.own.ID, p.env = "", &p.own
 	}

@@ -1,6 +1,7 @@
 package event
 
 import (
+	"cmp"
 	"errors"
 
 	"github.com/ThreeDotsLabs/watermill/message"
@@ -28,8 +29,8 @@ func (internals) Decoder(t *Topic, next Decoder) Decoder {
 }
 
 // withVersion returns env with the version in its body, if env has none and its type is [Versioned].
-// Versions are compared within a key. So an envelope without a key also gets that of the body, and one with
-// another key gets no version: several aggregates may share that key.
+// Versions are compared within a key. So a message without a key also gets that of the body. One with another
+// key, from the decoder or the broker, gets no version: several aggregates may share that key and its order.
 func (t *Topic) withVersion(env *Envelope, msg *message.Message) (*Envelope, error) {
 	if env.HasVersion || !t.versioned[env.Type] || env.Encrypted() || headersDecide(msg.Metadata) || headersDecide(env.Metadata) {
 		return env, nil
@@ -44,7 +45,7 @@ func (t *Topic) withVersion(env *Envelope, msg *message.Message) (*Envelope, err
 		return env, nil
 	}
 	key := metadata.KeyText(e.PartitionKey())
-	if key == "" || env.PartitionKey != "" && env.PartitionKey != key {
+	if key == "" || key != cmp.Or(env.PartitionKey, metadata.KeyText(msg.Metadata[MetaPartitionKey]), key) {
 		return env, nil
 	}
 	own := *env // a decoder may share its envelope

@@ -28,10 +28,24 @@
 
 - promise: A version in a body does not change the key of its message.
   file: event/reading.go
-  old: ' || env.PartitionKey != "" && env.PartitionKey != key'
-  new: ''
+  old: 'key == "" || key != cmp.Or('
+  new: 'key == "" || "" == cmp.Or('
   package: bus
   test: TestTheVersionInABodyGuardsItsOwnKeyOnly
+
+- promise: A version in a body does not change the broker's key if a decoder sets none.
+  file: event/reading.go
+  old: 'metadata.KeyText(msg.Metadata[MetaPartitionKey]), key)'
+  new: 'key)'
+  package: bus
+  test: TestTheVersionInABodyKeepsTheOrderOfTheBrokersKey
+
+- promise: An id that a decoder builds from an empty UUID is refused.
+  file: event/envelope.go
+  old: 'len(p.env.ID) > len(id)-len(trialUUID)'
+  new: 'len(p.env.ID) >= len(id)-len(trialUUID)'
+  package: event
+  test: TestAnIDThatADecoderBuildsFromAnEmptyUUIDIsRefused
 
 - promise: The global propagator sends no baggage without the key.
   file: internal/observe/tracing/tracing.go
