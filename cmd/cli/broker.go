@@ -36,15 +36,16 @@ func openOneToRead(ctx context.Context, file string, cfg *config.Config, subs []
 	if _, ok := cfg.Transport.Settings.(*sqllog.Settings); ok {
 		return openLogToRead(ctx, file, cfg)
 	}
-	t, closeIt, err = openTransport(ctx, file, cfg, transport.Needs{ReadOnly: true, Subscriptions: subs})
+	t, closeIt, err = openTransport(ctx, file, cfg, transport.Needs{ReadOnly: true, Subscriptions: subs}, true)
 	if broker.Of(t).Broker() != nil {
 		return nil, nil, errors.Join(errInProcess, closeIt())
 	}
 	return t, closeIt, err
 }
 
-// openTransport opens the transport of a configuration, and the databases that it asks for.
-func openTransport(ctx context.Context, file string, cfg *config.Config, needs transport.Needs) (transport.Transport, func() error, error) {
+// openTransport opens the transport of a configuration, and the databases that it asks for. With
+// mustExist it creates no SQLite file.
+func openTransport(ctx context.Context, file string, cfg *config.Config, needs transport.Needs, mustExist bool) (transport.Transport, func() error, error) {
 	var dbs []*sql.DB
 	closeDatabases := func() (err error) {
 		for _, db := range dbs {
@@ -55,7 +56,7 @@ func openTransport(ctx context.Context, file string, cfg *config.Config, needs t
 	needs.Unread = cfg.Unread
 	needs.Logger = slog.New(slog.DiscardHandler)
 	needs.Database = func(name string) (*sql.DB, error) {
-		db, err := openDatabase(ctx, file, cfg, name, needs.ReadOnly)
+		db, err := openDatabase(ctx, file, cfg, name, mustExist)
 		if err == nil {
 			dbs = append(dbs, db)
 		}

@@ -131,7 +131,7 @@ func (f *drillFlags) broker(ctx context.Context) (t transport.Transport, closeAl
 	t, closeAll, err = openTransport(ctx, f.config.file, cfg, transport.Needs{
 		Subscriptions: []transport.Subscription{{Topic: drill.Topic, Group: drill.Group}},
 		Publishes:     []string{drill.Topic},
-	})
+	}, false)
 	if err != nil {
 		return nil, nothing, err
 	}

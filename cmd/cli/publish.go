@@ -171,7 +171,7 @@ func (f *publishFlags) sendDirectly(ctx context.Context, cfg *config.Config, eve
 	one := *cfg
 	one.Transport = transportsOf(cfg)[route.Transport]
 	subs := slices.DeleteFunc(subscriptionsIn(cfg), func(s transport.Subscription) bool { return s.Topic != f.form.Topic }) // they name the queue on SQS
-	t, closeIt, err := openTransport(ctx, f.file, &one, transport.Needs{Publishes: []string{f.form.Topic}, Subscriptions: subs})
+	t, closeIt, err := openTransport(ctx, f.file, &one, transport.Needs{Publishes: []string{f.form.Topic}, Subscriptions: subs}, true)
 	if err != nil {
 		return fmt.Errorf("nothing was sent: %w", err)
 	}
@@ -188,6 +188,10 @@ func (f *publishFlags) sendDirectly(ctx context.Context, cfg *config.Config, eve
 func (f *publishFlags) sendThroughOutbox(ctx context.Context, cfg *config.Config, events *publish.Events) (err error) {
 	for topic := range cfg.Encryption { // an outbox refuses keys for a topic that its program does not declare
 		topicnames.Add(topic)
+	}
+	at, err := (&connection{config: f.file}).configured(cfg, cfg.OutboxDatabase(f.outbox))
+	if err := cmp.Or(err, at.exists()); err != nil {
+		return fmt.Errorf("nothing was sent: %w", err)
 	}
 	stack, err := config.Open(ctx, cfg)
 	if err != nil {

@@ -48,13 +48,26 @@ topics: {orders: {transport: log}}
 databases: {main: {url: 'sqlite://%s/main.db'}}
 outboxes: {default: {source: checkout}}
 encryption: {orders: {keys: %q}, only-in-the-service: {keys: %[2]q}}`, t.TempDir(), keys))
+	stack := openStack(t, file)
 	publishes(t, exitOK, file, publishShipped, `{"order": "a", "n": 1}`, "published 1 event on topic orders")
 	publishes(t, exitOK, file, publishShipped+" --record", `{"order": "a", "n": 2}`, "recorded 1 event")
 	publishes(t, exitOK, file, "publish --topic plain --type x --record", `{}`, "recorded 1 event")
 	publishes(t, exitUsage, file, "publish --topic plain --type x", `{}`, "within one process only: add --record")
-	stack := openStack(t, file)
 	record(context.Background(), t, stack, shipped{Order: "a", N: 3})
 	sameForm(t, relayed(t, stack, 3), event.KeyFiles(keys))
+}
+
+// A relative path names another file in another directory, and no service would read that one.
+func TestPublishCreatesNoDatabase(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	file := billingFile(t, fmt.Sprintf("service: shop\ntransport: sql://main\ndatabases: {main: {url: 'sqlite://%s/main.db'}}\noutboxes: {default: {}}", dir))
+	for _, how := range []string{"", " --record"} {
+		publishes(t, exitUsage, file, publishShipped+how, `{"order": "a", "n": 1}`, "nothing was sent", "main.db", "does not exist")
+	}
+	if left, err := os.ReadDir(dir); len(left) > 0 || err != nil {
+		t.Errorf("the directory has %v: %v", left, err)
+	}
 }
 
 func TestPublishNamesABadLineAndSendsNothing(t *testing.T) {

@@ -12,6 +12,13 @@
   package: cmd/cli
   test: TestPublishUsesTheSourceTheKeysAndTheRouteOfTheService
 
+- promise: The command publish creates no SQLite file.
+  file: cmd/cli/publish.go
+  old: 'Subscriptions: subs}, true)'
+  new: 'Subscriptions: subs}, false)'
+  package: cmd/cli
+  test: TestPublishCreatesNoDatabase
+
 - promise: publish checks each payload against the contract.
   file: internal/ops/publish/form.go
   old: if f.validate != nil {
