@@ -14,9 +14,9 @@ import (
 	"github.com/seambus/seambus/transport/internal/sqsapi"
 )
 
-// requireFirstQueue returns an error if a topic without SNS has an older queue of another group. Its producer
-// sends to only one queue, so the later group would get nothing. The first group is never refused. Neither is
-// a queue that the settings name, because the user then says where the messages are.
+// requireFirstQueue returns an error unless the group's queue is older than all others of a topic without SNS.
+// Its producer sends to only one queue, so a later group would get nothing. A queue that the settings name is
+// never refused, because the user then says where the messages are.
 func (t *Transport) requireFirstQueue(ctx context.Context, tg topicGroup) error {
 	if settings := t.cfg.queues[tg]; settings.Name != "" || settings.External {
 		return nil
@@ -40,7 +40,7 @@ func (t *Transport) requireFirstQueue(ctx context.Context, tg topicGroup) error 
 		case sqsapi.NotFound(err): // SQS lists a deleted queue for a minute
 		case err != nil && !sqsapi.Denied(err):
 			return err
-		case missing || other.isOlderThan(own) && !strings.Contains(own.attrs["RedrivePolicy"], other.arn):
+		case missing || other.mayPrecede(own) && !strings.Contains(own.attrs["RedrivePolicy"], other.arn):
 			name, _ := t.cfg.queueName(tg.topic, tg.group) // look has checked it
 			return fmt.Errorf("topic %q has the queue %q already, and without SNS its messages go to only one queue, so group %q would get none: "+
 				"set fanout: sns in all services of the topic; if its producers do send to this group, delete the other queue, or set queues: {%s/%s: {name: %s}}",
@@ -75,9 +75,10 @@ func listQueues(ctx context.Context, client Client, in *awssqs.ListQueuesInput) 
 	return nil, errors.ErrUnsupported
 }
 
-// isOlderThan returns false if the age of a queue is unknown. SQS counts it in seconds.
-func (q *queue) isOlderThan(other *queue) bool {
+// mayPrecede reports whether q is at least as old as other; SQS counts in seconds. It returns false if an
+// age is unknown.
+func (q *queue) mayPrecede(other *queue) bool {
 	a, errA := strconv.Atoi(q.attrs["CreatedTimestamp"])
 	b, errB := strconv.Atoi(other.attrs["CreatedTimestamp"])
-	return errA == nil && errB == nil && a < b
+	return errA == nil && errB == nil && a <= b
 }

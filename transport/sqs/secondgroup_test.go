@@ -53,6 +53,19 @@ func TestSecondGroupWithoutSNSIsRefused(t *testing.T) {
 	})
 }
 
+// SQS counts a queue's age in seconds, and a tool for infrastructure creates several in one.
+func TestGroupsWhoseQueuesHaveTheSameAgeAreBothRefused(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		b := fakeaws.New()
+		b.MustCreate("orders_billing.fifo", nil)
+		b.MustCreate("orders_mail.fifo", nil)
+		for _, group := range []string{"billing", "mail"} {
+			wantError(t, subscribe(t, newTransport(t, b, sqs.WithQueue(topic, group, sqs.Queue{})), group), "fanout: sns")
+		}
+	})
+}
+
 func TestTargetOfARedrivePolicyIsNotAnotherGroup(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
