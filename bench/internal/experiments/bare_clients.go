@@ -121,7 +121,7 @@ func (n publishing) withNATS(ctx context.Context) (frame.Sample, error) {
 	}
 	defer consuming.Stop()
 	return n.measure(ctx, &handled, func(e placed) error {
-		data, _ := json.Marshal(e) //nolint:errchkjson,musttag // it has only numbers and text
+		data, _ := json.Marshal(e) //nolint:musttag // it has only numbers and text
 		ack, err := js.PublishAsync(js.Prefix, data)
 		if err != nil {
 			return err
@@ -158,7 +158,7 @@ func (n publishing) withRabbitMQ(ctx context.Context) (_ frame.Sample, err error
 		}
 	}()
 	return n.measure(ctx, &handled, func(e placed) error {
-		data, _ := json.Marshal(e) //nolint:errchkjson,musttag // it has only numbers and text
+		data, _ := json.Marshal(e) //nolint:musttag // it has only numbers and text
 		confirm, err := pub.PublishWithDeferredConfirm("", q.Name, true, false, amqp.Publishing{DeliveryMode: amqp.Persistent, Body: data})
 		if err == nil && !confirm.Wait() {
 			err = errors.New("the broker has rejected a message")

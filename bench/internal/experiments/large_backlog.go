@@ -27,7 +27,7 @@ func largeBacklog() frame.Experiment {
 		Cases: func(size frame.Size) []frame.Case {
 			w := waiting{
 				name: "200 kB", events: frame.Of(size, 4, 1200, 1200), bytes: largeBytes, groups: 1, topics: frame.Of(size, 2, 6, 6),
-				length: frame.Of(size, 0, 2*time.Second, 2*time.Second), work: frame.Of[time.Duration](size, 1, 10, 10) * readerWork,
+				length: frame.Of(size, 0, 2*time.Second, 2*time.Second), work: frame.Of(size, readerWork, 10*readerWork, 10*readerWork),
 			}
 			return []frame.Case{
 				{Name: "sql", Sides: []frame.Side{w.side("seambus, sql", w.onSQL), w.side("river", w.inRiver)}},

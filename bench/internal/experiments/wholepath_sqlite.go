@@ -55,7 +55,7 @@ func plainTransactions(ctx context.Context, s *shop) (path, error) {
 		return tx.Commit()
 	}
 	return path{stop: func() error { return nil }, place: func(e placed) error {
-		body, err := json.Marshal(e)
+		body, err := json.Marshal(e) //nolint:musttag // the event of the other side
 		return errors.Join(err,
 			transact(`INSERT INTO jobs (body) VALUES (?)`, body, func(tx *sql.Tx) error { return execIn(ctx, tx)(s.insertOrder, e.N) }),
 			transact(`INSERT INTO handled VALUES (?)`, event.NewID(), func(tx *sql.Tx) error { return s.bill(e, execIn(ctx, tx)) }))
