@@ -403,5 +403,25 @@ func TestStatusNamesASkippedStepOfAChangeOfBroker(t *testing.T) {
 	succeeds(t, err)
 	defer db.Close()
 	await.Success(t, "the group has stored its transport", func() error { return db.QueryRow("SELECT topic FROM seambus_routes").Scan(new(string)) })
-	printsAll(t, exitWrong, []string{"status", "--config", file}, "Events may wait on its old broker", "transport: kafka, from: sql")
+	printsAll(t, exitWrong, []string{"status", "--config", file}, "Events may wait on another broker", "transport: kafka, from: sql")
+}
+
+func TestStatusNamesAGroupWhoseFileHasOnlyADroppedBroker(t *testing.T) {
+	t.Parallel()
+	l := newLandscape(t)
+	file := l.write("billing", "billing", "log", onLog+consumer("billing"))
+	l.start(file, "billing")
+	db, err := sql.Open("sqlite", filepath.Join(l.dir, "billing.db")+"?_pragma=busy_timeout(120000)")
+	succeeds(t, err)
+	defer db.Close()
+	for _, dropped := range []bool{false, true} {
+		progress := fmt.Sprintf(`{"transport": "kafka", "from": "sql", "dropped": %t}`, dropped)
+		_, err = db.Exec(`REPLACE INTO seambus_routes (topic, grp, progress, revision) VALUES ('orders', 'billing', ?, 1)`, progress)
+		succeeds(t, err)
+		if dropped {
+			printsAll(t, exitUnknown, []string{"status", "--config", file}, "a producer no longer publishes to sql", "transport: kafka, from: sql")
+		} else {
+			l.prints("status", exitOK)
+		}
+	}
 }

@@ -73,7 +73,7 @@ func (p *Progress) Lacks(name string) error {
 	switch {
 	case !p.Uses(name):
 		return fmt.Errorf("the group has read the topic from %s, and may not have finished it there: %s", p.Transport, remedy(p.Transport, name))
-	case name == p.From && p.Dropped:
+	case name == p.From && p.dropped():
 		return fmt.Errorf("a producer no longer publishes to %s: %s", p.From, remedy(p.From, p.Transport))
 	case name == p.Transport && p.From != "" && (p.Passed == 0 || p.OldOnly != ""):
 		return fmt.Errorf("%w: %s", p.Waits(), remedy(p.From, name))

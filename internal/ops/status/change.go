@@ -118,19 +118,23 @@ func (f *Facts) movedTo(ctx context.Context, s *fleet.Service, sub transport.Sub
 	return stored.Transport
 }
 
-// skippedStep runs a statement only for a topic that has left the default transport.
+// skippedStep says why the file's broker may lack events of a group, or returns nil.
 func (f *Facts) skippedStep(ctx context.Context, s *fleet.Service, sub transport.Subscription) error {
-	if f.Transports == nil || f.activity(sub) == nil || slices.Equal(f.Transports(sub.Topic), f.Transports("")) {
+	if f.Transports == nil || f.activity(sub) == nil {
 		return nil
 	}
-	in, err := progress(ctx, s)
-	if err == nil {
-		err = in.Lacks(ctx, s.Broker.Transport(), sub)
-	}
-	if dialect.TroubleOf(err).HidesTable() { // only named transports need the right to this table
+	route := s.Route(sub.Topic)
+	if route.From != "" || route.Force || swap.Kind(s.Broker.Transport(), sub.Topic) == "" {
 		return nil
 	}
-	return err
+	stored, err := progressOf(ctx, s, sub)
+	switch {
+	case dialect.TroubleOf(err).HidesTable(): // only named transports need the right to this table
+		return nil
+	case err != nil || stored.Transport == "":
+		return err
+	}
+	return stored.Lacks(route.Transport)
 }
 
 func progressOf(ctx context.Context, s *fleet.Service, sub transport.Subscription) (*swap.Progress, error) {

@@ -172,7 +172,7 @@ func (g *Group) judgeBroker(broker *GroupFacts) {
 		g.unread = []unread{{g.Place, partBroker, broker.Err}}
 		g.Add(g.unread[0].problem())
 	case broker.Skipped != nil:
-		g.note(Unknown, "unknown", "Events may wait on its old broker: "+errtext.Clean(broker.Skipped))
+		g.note(Unknown, "unknown", "Events may wait on another broker: "+errtext.Clean(broker.Skipped))
 	}
 }
 

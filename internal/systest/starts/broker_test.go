@@ -196,3 +196,31 @@ func TestPublishRefusesAnEventWithAKeyWhileItsTopicMoves(t *testing.T) {
 	shop.await("kitchen", "water")
 	shop.want("kitchen", "water")
 }
+
+func TestGroupThatReturnsToADroppedBrokerWaits(t *testing.T) {
+	t.Parallel()
+	const lacks = "a producer no longer publishes to sql"
+	for name, firstFile := range map[string]string{"one transport": "", "named transports": "transports: {local: memory}"} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			shop, kafka := newShop(t, sqlLink), fakeKafka(t)
+			both := fmt.Sprintf("transports: {kafka: %q}\ntopics: {orders: {transport: kafka, from: sql}}", kafka)
+			moved := fmt.Sprintf("transports: {kafka: %q}\ntopics: {orders: {transport: kafka}}", kafka)
+			shop.serve("soup", firstFile, "kitchen")
+			p := shop.start(both, "kitchen")
+			p.record("pasta")
+			p.awaitCount("the group has finished the old broker", `SELECT count(*) FROM seambus_routes WHERE progress LIKE '%"passed"%'`, 1)
+			p.stop()
+			shop.serve("salad", moved, "kitchen")
+			for _, dish := range []string{"cake", "tea"} {
+				p = shop.start(firstFile, "kitchen")
+				p.awaitProblem(lacks)
+				p.stop()
+				shop.serve(dish, both, "kitchen") // the remedy
+			}
+			shop.transport = kafka
+			shop.serve("coffee", "", "kitchen") // only the new broker, without a name
+			shop.want("kitchen", "soup", "pasta", "salad", "cake", "tea", "coffee")
+		})
+	}
+}
