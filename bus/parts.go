@@ -19,6 +19,8 @@ type parts struct {
 	Inbox    *inbox.Inbox
 	Outboxes []*outbox.Outbox
 	Logger   *slog.Logger
+	// Decoder is nil for [event.FromMessage].
+	Decoder event.Decoder
 	// DrainTimeout is that of the bus; see [WithDrainTimeout].
 	DrainTimeout time.Duration
 }
@@ -32,7 +34,7 @@ func (internals) Parts(b *Bus, topic, group string) parts {
 	p.DrainTimeout = b.config.drain
 	subs, _ := b.overridden() // Run reports what is wrong
 	if i := indexOf(subs, topic, group); i >= 0 {
-		p.Inbox = subs[i].Settings.Inbox
+		p.Inbox, p.Decoder = subs[i].Settings.Inbox, subs[i].EnvelopeReader()
 	}
 	return p
 }

@@ -12,6 +12,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/ThreeDotsLabs/watermill/message"
+
 	"github.com/seambus/seambus/bus"
 	"github.com/seambus/seambus/bus/bustest"
 	"github.com/seambus/seambus/event"
@@ -281,6 +283,62 @@ func TestDeadlineDoesNotPassADeadLetterOfItsInstance(t *testing.T) {
 			}, bus.WithOnDead(c.onDead))
 		})
 	}
+}
+
+func TestDeadlineDoesNotPassAForeignAnswerThatFailsAfterIt(t *testing.T) {
+	testlevel.Long(t)
+	const alone, both = "after x 1m", "after x 1m, due x"
+	decode := bus.WithDecoder(func(msg *message.Message) (*event.Envelope, error) {
+		sent, _ := time.Parse(time.RFC3339, msg.Metadata["sent"]) // zero if it is missing
+		return &event.Envelope{ID: msg.UUID, Type: "command", PartitionKey: "customer", Time: sent, ContentType: "application/json", Data: msg.Payload}, nil
+	})
+	for name, c := range map[string]struct {
+		sent time.Duration
+		want string
+	}{
+		"it was sent in time": {time.Second, alone},
+		"it has no time":      {0, alone},
+		"it was sent late":    {61 * time.Second, both},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			synctest.Test(t, func(t *testing.T) {
+				k := kit{bustest.New(t)}
+				must(t, newSaga().Register(k.Bus(), k.Outbox()))
+				bus.Subscribe(k.Bus(), answers, "test", decode)
+				k.Start()
+				answer := message.NewMessage("answer", []byte(`{"ID": "a", "Do": "fail", "Version": 0}`))
+				answer.Metadata[event.MetaPartitionKey] = "customer"
+				if c.sent != 0 {
+					answer.Metadata["sent"] = time.Now().Add(c.sent).Format(time.RFC3339)
+				}
+				k.send(starts, do("after x 1m"))
+				resume := k.pause(t, deadlines)
+				await.Virtual(2 * time.Minute)
+				must(t, k.Transport().Publisher().Publish(answers.Name(), answer))
+				await.Virtual(time.Second)
+				resume()
+				await.Virtual(time.Minute)
+				k.DeadLettered().Want(1)
+				must(t, hasLog(k.DB(), c.want))
+			})
+		})
+	}
+}
+
+func TestAdvanceInRealTimeLetsNoDeadlinePassADeadLetter(t *testing.T) {
+	testlevel.Long(t)
+	t.Parallel()
+	k := kit{bustest.New(t)}
+	must(t, newSaga().Register(k.Bus(), k.Outbox()))
+	k.Start()
+	k.send(starts, do("after x 1h"))
+	k.send(answers, do("fail"))
+	k.Advance(2 * time.Hour)
+	must(t, hasLog(k.DB(), "after x 1h"))
+	k.orderAll(t, (*inbox.Operator).Discard)
+	k.Settle()
+	must(t, hasLog(k.DB(), "after x 1h, due x"))
 }
 
 // charge has one key for all instances.

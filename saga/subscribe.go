@@ -109,7 +109,7 @@ func (r *runner[S]) newWaiter(d dialect.Dialect) *waiter {
 	cfg := backlog.Config{
 		Group: r.Name, Transport: parts.Transport, Outboxes: parts.Outboxes, Log: r.log, Limit: cmp.Or(r.DeadlineWait, defaultDeadlineWait),
 		Inbox: inboxstore.NewQueueReader(parts.Inbox.DB(), d), Ignores: r.ignores, InstanceOf: r.instanceOf,
-		Routes: swap.NewInbox(inboxstore.NewRoutes(parts.Inbox.DB(), d)),
+		Routes: swap.NewInbox(inboxstore.NewRoutes(parts.Inbox.DB(), d)), Decoders: make(map[string]event.Decoder),
 	}
 	if !slices.Contains(cfg.Outboxes, r.box) {
 		cfg.Outboxes = append(cfg.Outboxes, r.box)
@@ -117,6 +117,7 @@ func (r *runner[S]) newWaiter(d dialect.Dialect) *waiter {
 	for _, step := range r.Steps {
 		if step.kind == onEvent && !slices.Contains(cfg.Topics, step.topicName) {
 			cfg.Topics = append(cfg.Topics, step.topicName)
+			cfg.Decoders[step.topicName] = private.Of(r.bus).Parts(r.bus, step.topicName, r.Name).Decoder
 		}
 	}
 	return &waiter{

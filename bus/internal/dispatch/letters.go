@@ -53,7 +53,7 @@ func (s *Subscription) Replacing() consume.VersionOf {
 	if !s.HoldsKeys() || s.Settings.Holds || s.Settings.AllVersions {
 		return nil
 	}
-	decode := s.decoder()
+	decode := s.EnvelopeReader()
 	return func(msg *message.Message) (uint64, bool) {
 		event.Attach(msg, decode)
 		env, err := event.Of(msg)

@@ -112,13 +112,14 @@ func (r *Reader) decodeNew(ctx context.Context, queued []inboxstore.Queued) erro
 	return nil
 }
 
+// decode reads p as its delivery does. An event without a time comes before all deadlines. The time at which
+// it was parked says nothing: it may have waited on the broker, and each failure renews that time.
 func (r *Reader) decode(ctx context.Context, p *inboxstore.Parked) parkedEvent {
-	e := parkedEvent{recorded: p.Time}
-	if env, err := event.FromMessage(p.Message); err == nil {
-		e.instance = r.cfg.InstanceOf(ctx, p.Topic, env)
-		if !env.Time.IsZero() {
-			e.recorded = env.Time
-		}
+	p.Message.SetContext(ctx)
+	event.Attach(p.Message, r.cfg.Decoders[p.Topic])
+	env, err := event.Of(p.Message)
+	if err != nil {
+		return parkedEvent{}
 	}
-	return e
+	return parkedEvent{instance: r.cfg.InstanceOf(ctx, p.Topic, env), recorded: env.Time}
 }

@@ -58,6 +58,8 @@ type Config struct {
 	Limit time.Duration
 	// Ignores reports whether the saga calls no step for events of a type.
 	Ignores func(topic, eventType string) bool
+	// Decoders has the decoder of each topic. Default: [event.FromMessage].
+	Decoders map[string]event.Decoder
 	// InstanceOf returns the id of an event's instance, or an empty string if it is unknown.
 	InstanceOf func(ctx context.Context, topic string, env *event.Envelope) string
 }
