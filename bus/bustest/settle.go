@@ -23,8 +23,9 @@ const (
 
 // Settle waits until no event is in flight, no event waits for a retry, the functions of [bus.Watch] have
 // returned, and every watched outbox is empty. Rows that the broker refused permanently do not count, nor do events that are scheduled for
-// later; see [Kit.Advance]. Neither do events and deadlines of sagas that wait for a dead letter. In a
-// synctest bubble this takes as much virtual time as the retries need.
+// later; see [Kit.Advance]. Neither do events and deadlines of sagas that wait for a dead letter, but
+// Settle waits for their next try, up to 30 seconds. In a synctest bubble this takes as much virtual time as the
+// retries need.
 //
 // Settle fails the test and says what is left if [WithPatience] has passed. It fails at once if a
 // process has ended by itself, or if no process runs that could finish the work.

@@ -12,7 +12,7 @@ import (
 )
 
 // Hasten moves the deadlines and the early events of all instances back by d, as if that time had passed.
-// It is for the test kit.
+// It is for the test kit. A deadline that is due stays: it would pass the parked events for which it waits.
 func (s *Store) Hasten(ctx context.Context, d time.Duration) error {
 	all, err := dbpool.Collect(ctx, s.run, s.db, func(rows *sql.Rows) (i Instance, err error) {
 		err = rows.Scan(&i.Saga, &i.ID)
@@ -21,8 +21,10 @@ func (s *Store) Hasten(ctx context.Context, d time.Duration) error {
 	for k := 0; k < len(all) && err == nil; k++ {
 		err = s.locked(ctx, all[k].Saga, all[k].ID, func(ctx context.Context, tx dialect.Querier, i *Instance) error {
 			for name, deadline := range i.Deadlines {
-				deadline.At = deadline.At.Add(-d)
-				i.Deadlines[name] = deadline
+				if deadline.At.After(time.Now()) {
+					deadline.At = deadline.At.Add(-d)
+					i.Deadlines[name] = deadline
+				}
 			}
 			for _, early := range i.Early {
 				if !early.Envelope.Time.IsZero() {
