@@ -36,9 +36,10 @@ func TestPublishedReportRefusesTooLittleWork(t *testing.T) {
 	}
 }
 
+// README.md promises at most 40 minutes, with the build and the start of the servers.
 func TestFullRunKeepsItsTime(t *testing.T) {
 	t.Parallel()
-	if sum := planned(parsed(t, "").chosen); sum > 26*time.Minute {
+	if sum := planned(parsed(t, "").chosen); sum > 34*time.Minute {
 		t.Errorf("the experiments are planned for %v", sum)
 	}
 }
