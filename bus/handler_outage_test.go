@@ -12,13 +12,11 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/ThreeDotsLabs/watermill/message"
 	"golang.org/x/time/rate"
 
 	"github.com/seambus/seambus/bus"
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/inbox"
-	"github.com/seambus/seambus/internal/events/metadata"
 	"github.com/seambus/seambus/internal/testkit/await"
 	"github.com/seambus/seambus/internal/testkit/metricstest"
 	"github.com/seambus/seambus/internal/testkit/testlevel"
@@ -120,48 +118,6 @@ func TestAnHourOfOutageCostsEachOfAFewKeysFewCalls(t *testing.T) {
 			t.Error("want fewer than 300 for each key")
 		}
 	})
-}
-
-// Kafka gives one key to the keyless messages of a single partition, so only the first of them is tried.
-func TestMessagesThatShareAKeyCountAsAKeyEach(t *testing.T) {
-	t.Parallel()
-	for name, c := range map[string]struct {
-		down time.Duration
-		bad  int // the number of an event that always fails
-		dead int
-	}{"an outage": {down: 30 * time.Minute, dead: 4}, "a bad event": {bad: 3, dead: 1}} {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			synctest.Test(t, func(t *testing.T) {
-				const events = 30
-				tr, back := newMemory(t), time.Now().Add(c.down)
-				var last, handled atomic.Int64
-				b := newBus(t, tr, bus.WithInbox(newFlow(t).in))
-				bus.Subscribe(b, event.NewTopic("plain"), "shop", bus.OnAny(func(_ context.Context, e *event.Envelope) error {
-					n := len(e.Data)
-					if n == c.bad || time.Now().Before(back) {
-						return errDown
-					}
-					if before := last.Swap(int64(n)); before >= int64(n) {
-						t.Errorf("event %d follows event %d", n, before)
-					}
-					handled.Add(1)
-					return nil
-				}))
-				r := start(t, b)
-				for n := range events {
-					msg := message.NewMessage(fmt.Sprint(n), make([]byte, n+1))
-					msg.Metadata[event.MetaPartitionKey] = metadata.SharedKey
-					must(t, tr.Publisher().Publish("plain", msg))
-				}
-				await.Virtual(c.down + 6*time.Minute)
-				must(t, r.stop())
-				if got, want := handled.Load(), int64(events-c.dead); got != want {
-					t.Errorf("%d events are handled, want %d", got, want)
-				}
-			})
-		})
-	}
 }
 
 func TestAttemptsCountUntilTheFifthKeyFails(t *testing.T) {

@@ -77,18 +77,11 @@
 
 - promise: Without order, the calls in an outage do not grow with the waiting events.
   file: bus/internal/dispatch/outage.go
-  old: if c.unordered && key != "" ||
-  new: if false ||
+  old: if c.unordered && key != "" {
+  new: if false {
   package: transport/pubsub
   test: TestCallsInAnOutageDoNotGrowWithTheEventsInTheInbox
   level: all
-
-- promise: An outage is noticed among the keyless messages of a single partition.
-  file: bus/internal/dispatch/outage.go
-  old: key == metadata.SharedKey {
-  new: key == metadata.SharedKey && false {
-  package: bus
-  test: TestMessagesThatShareAKeyCountAsAKeyEach
 
 - promise: With strict versions, no handler gets an unknown, higher version.
   file: event/schemaversion.go
