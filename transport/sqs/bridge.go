@@ -186,7 +186,7 @@ func verbatim(m *sqstypes.Message, ids string) *packed {
 		p.dedup = aws.ToString(m.MessageId)
 	}
 	if p.group == "" { // from a standard queue
-		p.group = groupID(aws.ToString(p.attrs[event.MetaPartitionKey].StringValue), cmp.Or(aws.ToString(p.attrs[attrUUID].StringValue), p.dedup))
+		p.group = groupID(aws.ToString(p.attrs[event.MetaPartitionKey].StringValue), cmp.Or(aws.ToString(p.attrs[attrUUID].StringValue), keylessGroup+p.dedup))
 	}
 	for _, name := range []string{attrUUID, event.MetaID, attrMessageID} {
 		if _, hasID := p.attrs[name]; hasID {

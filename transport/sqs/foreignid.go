@@ -3,6 +3,7 @@ package sqs
 import (
 	"cmp"
 	"fmt"
+	"strings"
 
 	"github.com/ThreeDotsLabs/watermill/message"
 	"github.com/aws/aws-sdk-go-v2/aws"
@@ -26,6 +27,9 @@ const (
 // attrMessageID is the attribute in which a bridge passes on the id that it has chosen for a message.
 const attrMessageID = "seambus_message_id"
 
+// keylessGroup begins the message group that a bridge gives to a foreign message without one. It is not a key.
+const keylessGroup = "seambus-keyless-"
+
 func checkIDs(ids string) error {
 	if ids != "" && sqsapi.IDHeader(ids) == "" {
 		return fmt.Errorf("deduplication ids are %.40q, want %s or %s", ids, sqsapi.UniqueIDs, sqsapi.ReusedIDs)
@@ -44,7 +48,7 @@ func readForeign(msg *message.Message, m *sqstypes.Message, ids string) {
 	if md[header.SQSMessageID] == "" { // otherwise it is a dead letter with the properties of the original
 		addProperties(md, m)
 	}
-	if md[event.MetaPartitionKey] == "" && md[MetaGroupID] != "" {
+	if md[event.MetaPartitionKey] == "" && md[MetaGroupID] != "" && !strings.HasPrefix(md[MetaGroupID], keylessGroup) {
 		md[event.MetaPartitionKey] = md[MetaGroupID]
 	}
 	messageID, dedup := cmp.Or(md[header.SQSMessageID], aws.ToString(m.MessageId)), md[MetaDedupID]

@@ -261,7 +261,7 @@ func TestBridgeMovesAStandardQueue(t *testing.T) {
 	})
 }
 
-// bridgesTwins checks that two equal messages arrive with different ids, and that neither waits for the other.
+// bridgesTwins checks that two equal messages arrive with different ids and without a key, and that neither waits for the other.
 func bridgesTwins(t *testing.T, client sqs.Client, tr *sqs.Transport, from, to string) {
 	t.Helper()
 	msgs := joinAs(t, tr, to, group)
@@ -273,7 +273,7 @@ func bridgesTwins(t *testing.T, client sqs.Client, tr *sqs.Transport, from, to s
 		ended <- err
 	}()
 	a, b := await.Receive(t, "the first message comes", msgs), await.Receive(t, "the second message comes", msgs)
-	if a.UUID == "" || a.UUID == b.UUID || transport.Key(a) == transport.Key(b) || string(a.Payload) != bodyOf("twin") {
+	if a.UUID == "" || a.UUID == b.UUID || transport.Key(a)+transport.Key(b) != "" || string(a.Payload) != bodyOf("twin") {
 		t.Errorf("got %+v and %+v", a, b)
 	}
 	a.Ack()
