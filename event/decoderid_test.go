@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/ThreeDotsLabs/watermill/message"
+	"github.com/google/uuid"
 
 	"github.com/seambus/seambus/event"
 )
@@ -25,6 +26,7 @@ func TestAnIDThatADecoderBuildsFromAnEmptyUUIDIsRefused(t *testing.T) {
 		"the body and the UUID":      {"", func(m *message.Message) string { return string(m.Payload) + m.UUID }, true},
 		"a path":                     {"", func(m *message.Message) string { return path.Join("orders", m.UUID) }, true},
 		"a digest":                   {"", func(m *message.Message) string { return fmt.Sprintf("%x", sha256.Sum256([]byte(m.UUID))) }, true},
+		"a parsed UUID":              {"", func(m *message.Message) string { id, _ := uuid.Parse(m.UUID); return id.String() }, true},
 		"from a UUID":                {"u1", func(m *message.Message) string { return "legacy-" + m.UUID }, false},
 		"from the body":              {"", func(m *message.Message) string { return "legacy-" + string(m.Payload) }, false},
 		"the body in its place":      {"", func(m *message.Message) string { return "legacy-" + cmp.Or(m.UUID, string(m.Payload)) }, false},

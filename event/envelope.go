@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/ThreeDotsLabs/watermill/message"
+	"github.com/google/uuid"
 
 	"github.com/seambus/seambus/internal/events/header"
 	"github.com/seambus/seambus/internal/events/jsonfields"
@@ -271,16 +272,17 @@ func (p *parsed) dropIDOfNothing(decode Decoder) {
 	if p.err != nil || p.env == nil || p.msg.UUID != "" || p.env.ID == p.msg.Metadata[MetaID] {
 		return
 	}
-	idWith := func(uuid string) string {
+	idWith := func(own string) string {
 		trial := p.msg.CopyWithContext()
-		trial.UUID = uuid
+		trial.UUID = own
 		if env, err := callDecoder(decode, trial); err == nil && env != nil {
 			return env.ID
 		}
 		return p.env.ID
 	}
 	id := idWith(trialUUID)
-	replaced := strings.Contains(id, trialUUID) && len(p.env.ID) > len(id)-len(trialUUID)
+	parsedNothing := strings.Contains(p.env.ID, uuid.Nil.String()) // the result of uuid.Parse("")
+	replaced := strings.Contains(id, trialUUID) && len(p.env.ID) > len(id)-len(trialUUID) && !parsedNothing
 	if id != p.env.ID && !replaced && idWith("") == p.env.ID { // the second call tells a random id apart
 		p.own = *p.env
 		p.own.ID, p.env = "", &p.own
