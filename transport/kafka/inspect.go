@@ -114,7 +114,7 @@ func (t *kafkaTransport) describeMembers(ctx context.Context, group string) (kad
 }
 
 // Members returns the metadata with which each member of the topic has joined; see package roster. Kafka has it
-// only between two rebalances, so Members waits for the end of one, for at most requestTimeout.
+// only between two rebalances, and a new cluster has no coordinator yet. Members waits for at most requestTimeout.
 func (t *kafkaTransport) Members(ctx context.Context, topic, group string) (found []string, _ error) {
 	var described kmsg.DescribeGroupsResponseGroup
 	describe := func() error {
@@ -127,10 +127,12 @@ func (t *kafkaTransport) Members(ctx context.Context, topic, group string) (foun
 		return kerr.ErrorForCode(described.ErrorCode)
 	}
 	for end := time.Now().Add(requestTimeout); ; {
-		if err := t.reach(ctx, describe); err != nil && !errors.Is(err, kerr.GroupIDNotFound) {
-			return nil, fmt.Errorf("kafka: list the members of %q: %w", group, err)
-		}
-		if described.State == stable || len(described.Members) == 0 || time.Now().After(end) {
+		err := t.reach(ctx, describe)
+		unsettled := kerr.IsRetriable(err) || err == nil && described.State != stable && len(described.Members) > 0
+		if !unsettled || time.Now().After(end) {
+			if err != nil && !errors.Is(err, kerr.GroupIDNotFound) {
+				return nil, fmt.Errorf("kafka: list the members of %q: %w", group, err)
+			}
 			break
 		}
 		if !clock.Sleep(ctx, rebalanceCheck) {
