@@ -189,9 +189,11 @@ func (f *publishFlags) sendThroughOutbox(ctx context.Context, cfg *config.Config
 	for topic := range cfg.Encryption { // an outbox refuses keys for a topic that its program does not declare
 		topicnames.Add(topic)
 	}
-	at, err := (&connection{config: f.file}).configured(cfg, cfg.OutboxDatabase(f.outbox))
-	if err := cmp.Or(err, at.exists()); err != nil {
-		return fmt.Errorf("nothing was sent: %w", err)
+	for _, name := range slices.Sorted(maps.Keys(cfg.Databases)) { // Open would create their files
+		at, err := (&connection{config: f.file}).configured(cfg, name)
+		if err := cmp.Or(err, at.exists()); err != nil {
+			return fmt.Errorf("nothing was sent: %w", err)
+		}
 	}
 	stack, err := config.Open(ctx, cfg)
 	if err != nil {
