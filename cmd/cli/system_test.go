@@ -408,20 +408,32 @@ func TestStatusNamesASkippedStepOfAChangeOfBroker(t *testing.T) {
 
 func TestStatusNamesAGroupWhoseFileHasOnlyADroppedBroker(t *testing.T) {
 	t.Parallel()
-	l := newLandscape(t)
-	file := l.write("billing", "billing", "log", onLog+consumer("billing"))
-	l.start(file, "billing")
-	db, err := sql.Open("sqlite", filepath.Join(l.dir, "billing.db")+"?_pragma=busy_timeout(120000)")
-	succeeds(t, err)
-	defer db.Close()
-	for _, dropped := range []bool{false, true} {
-		progress := fmt.Sprintf(`{"transport": "kafka", "from": "sql", "dropped": %t}`, dropped)
-		_, err = db.Exec(`REPLACE INTO seambus_routes (topic, grp, progress, revision) VALUES ('orders', 'billing', ?, 1)`, progress)
-		succeeds(t, err)
-		if dropped {
-			printsAll(t, exitUnknown, []string{"status", "--config", file}, "a producer no longer publishes to sql", "transport: kafka, from: sql")
-		} else {
-			l.prints("status", exitOK)
-		}
+	const moved = `{"transport": "kafka", "from": "sql"}`
+	for name, c := range map[string]struct {
+		progress, plan string
+		lacks          bool
+	}{
+		"the producer uses both":   {moved, moved, false},
+		"the producer has dropped": {moved, `{"transport": "kafka"}`, true},
+		"the group has seen that":  {`{"transport": "kafka", "from": "sql", "dropped": true}`, moved, true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			l := newLandscape(t)
+			file := l.write("shop", "shop", "log", onLog+producer+consumer("billing"))
+			l.start(file, "billing")
+			db, err := sql.Open("sqlite", filepath.Join(l.dir, "shop.db")+"?_pragma=busy_timeout(120000)")
+			succeeds(t, err)
+			defer db.Close()
+			_, err = db.Exec(`INSERT INTO seambus_routes (topic, grp, progress, revision) VALUES ('orders', 'billing', ?, 1)`, c.progress)
+			succeeds(t, err)
+			_, err = db.Exec(`INSERT INTO seambus_outbox_routes (topic, token, plan) VALUES ('orders', 0, ?)`, c.plan)
+			succeeds(t, err)
+			if c.lacks {
+				printsAll(t, exitUnknown, []string{"status", "--config", file}, "a producer no longer publishes to sql", "transport: kafka, from: sql")
+			} else {
+				l.prints("status", exitOK)
+			}
+		})
 	}
 }

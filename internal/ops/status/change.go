@@ -119,7 +119,7 @@ func (f *Facts) movedTo(ctx context.Context, s *fleet.Service, sub transport.Sub
 }
 
 // skippedStep says why the file's broker may lack events of a group, or returns nil.
-func (f *Facts) skippedStep(ctx context.Context, s *fleet.Service, sub transport.Subscription) error {
+func (f *Facts) skippedStep(ctx context.Context, s *fleet.Service, sub transport.Subscription, producers func() ([]producer, error)) error {
 	if f.Transports == nil || f.activity(sub) == nil {
 		return nil
 	}
@@ -134,18 +134,27 @@ func (f *Facts) skippedStep(ctx context.Context, s *fleet.Service, sub transport
 	case err != nil || stored.Transport == "":
 		return err
 	}
+	if route.Transport == stored.From && !stored.Dropped { // only an event would have told the group
+		if stored.Dropped, err = hasMoved(ctx, producers, sub.Topic, stored.Transport); err != nil {
+			return err
+		}
+	}
 	return stored.Lacks(route.Transport)
 }
 
-func progressOf(ctx context.Context, s *fleet.Service, sub transport.Subscription) (*swap.Progress, error) {
-	in, err := progress(ctx, s)
-	if err != nil {
-		return nil, err
+// hasMoved reports whether an outbox publishes a topic only to this transport.
+func hasMoved(ctx context.Context, producers func() ([]producer, error), topic, to string) (bool, error) {
+	all, err := producers()
+	for _, p := range all {
+		plans, err := p.Plans(ctx)
+		if moved := plans[topic].Route == (broker.Route{Transport: to}); moved || err != nil {
+			return moved, err
+		}
 	}
-	return in.Read(ctx, sub)
+	return false, err
 }
 
-func progress(ctx context.Context, s *fleet.Service) (*swap.Inbox, error) {
+func progressOf(ctx context.Context, s *fleet.Service, sub transport.Subscription) (*swap.Progress, error) {
 	in, err := s.Inbox.Open(ctx)
 	if err != nil {
 		return nil, err
@@ -154,5 +163,5 @@ func progress(ctx context.Context, s *fleet.Service) (*swap.Inbox, error) {
 	if err != nil {
 		return nil, err
 	}
-	return swap.NewInbox(inboxstore.NewRoutes(in.DB(), kind)), nil
+	return swap.NewInbox(inboxstore.NewRoutes(in.DB(), kind)).Stored(ctx, sub)
 }

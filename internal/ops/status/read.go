@@ -98,7 +98,7 @@ func unpublished(ctx context.Context, s *fleet.Service, topic string) transport.
 }
 
 // askBroker asks about all groups of a service at once. f.Broker has the previous answers.
-func askBroker(ctx context.Context, s *fleet.Service, f *Facts) BrokerFacts {
+func (w *Watcher) askBroker(ctx context.Context, s *fleet.Service, f *Facts) BrokerFacts {
 	b := BrokerFacts{Groups: make(map[transport.Subscription]GroupFacts)}
 	if s.Broker == nil {
 		return b
@@ -113,6 +113,7 @@ func askBroker(ctx context.Context, s *fleet.Service, f *Facts) BrokerFacts {
 	for _, sub := range listed {
 		subs[sub] = true
 	}
+	producers := sync.OnceValues(func() ([]producer, error) { return w.producers(ctx) })
 	var mu sync.Mutex
 	var wg sync.WaitGroup
 	for sub := range subs {
@@ -124,7 +125,7 @@ func askBroker(ctx context.Context, s *fleet.Service, f *Facts) BrokerFacts {
 			g.count(ctx, s, sub, f.Broker.Groups[sub])
 			g.Missing, g.MissingErr = s.Broker.Transport().FindMissing(ctx, sub.Topic, sub.Group)
 			g.Unprepared = g.Missing != "" && f.changes(sub.Topic) && (g.beforeChange || f.InboxErr == nil && f.activity(sub) == nil)
-			g.Skipped = f.skippedStep(ctx, s, sub)
+			g.Skipped = f.skippedStep(ctx, s, sub, producers)
 			g.MovedTo = f.movedTo(ctx, s, sub, &g)
 			mu.Lock()
 			defer mu.Unlock()

@@ -69,7 +69,7 @@ func (w *Watcher) Look(ctx context.Context) *Report {
 	wg.Go(func() { compared = w.compareServices(ctx) })
 	facts := w.readTables(ctx, true)
 	for i := range facts {
-		wg.Go(func() { facts[i].Broker = askBroker(ctx, &w.services[i], &facts[i]) })
+		wg.Go(func() { facts[i].Broker = w.askBroker(ctx, &w.services[i], &facts[i]) })
 	}
 	wg.Wait()
 	w.readAges(ctx, facts)
