@@ -189,7 +189,11 @@ func (f *publishFlags) sendThroughOutbox(ctx context.Context, cfg *config.Config
 	for topic := range cfg.Encryption { // an outbox refuses keys for a topic that its program does not declare
 		topicnames.Add(topic)
 	}
-	for _, name := range slices.Sorted(maps.Keys(cfg.Databases)) { // Open would create their files
+	names := []string{cfg.OutboxDatabase(f.outbox)}
+	if name, _, ok := cfg.TransportTables(); ok {
+		names = append(names, name)
+	}
+	for _, name := range names { // Open would create their files
 		at, err := (&connection{config: f.file}).configured(cfg, name)
 		if err := cmp.Or(err, at.exists()); err != nil {
 			return fmt.Errorf("nothing was sent: %w", err)

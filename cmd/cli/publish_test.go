@@ -70,13 +70,15 @@ func TestPublishCreatesNoDatabase(t *testing.T) {
 	}
 }
 
-func TestPublishThroughAnOutboxCreatesNoOtherDatabase(t *testing.T) {
+func TestPublishThroughAnOutboxNeedsTheBrokersDatabaseToo(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	succeeds(t, os.WriteFile(dir+"/main.db", nil, 0o600))
-	file := billingFile(t, fmt.Sprintf("service: shop\ntransport: sql://log\ndatabases: {main: {url: 'sqlite://%s/main.db'}, log: {url: 'sqlite://%[1]s/log.db'}}\n"+
-		"outboxes: {default: {database: main}}", dir))
+	file := billingFile(t, fmt.Sprintf("service: shop\ntransport: sql://log\ndatabases: {main: {url: 'sqlite://%s/main.db'}, log: {url: 'sqlite://%[1]s/log.db'}, "+
+		"cache: {url: 'sqlite://%[1]s/cache.db'}}\noutboxes: {default: {database: main}}", dir))
 	publishes(t, exitUsage, file, publishShipped+" --record", `{"order": "a", "n": 1}`, "nothing was sent", "log.db", "does not exist")
+	succeeds(t, os.WriteFile(dir+"/log.db", nil, 0o600))
+	publishes(t, exitOK, file, publishShipped+" --record", `{"order": "a", "n": 1}`, "recorded 1 event")
 }
 
 func TestPublishNamesABadLineAndSendsNothing(t *testing.T) {
