@@ -203,7 +203,8 @@ func WithSequence(msg *message.Message) (*Envelope, error) {
 
 // Decoder turns a message into an envelope, for topics whose producer does not use CloudEvents. The
 // bus calls it once per delivery, or up to three times for a message without a UUID. It must be safe for concurrent use and must not modify the
-// message. The envelope may share the message's payload.
+// message. The envelope may share the message's payload. Take its Time from the message, or leave it zero: with
+// time.Now, an answer that has waited would come after a saga's deadline.
 //
 // An error is a contract break. So is an envelope without an id, because the inbox could not
 // recognise a second delivery of the event. The error's text is logged, without the data that wrapped
@@ -281,7 +282,7 @@ func (p *parsed) dropIDOfNothing(decode Decoder) {
 		return p.env.ID
 	}
 	id := idWith(trialUUID)
-	parsedNothing := strings.Contains(p.env.ID, uuid.Nil.String()) // the result of uuid.Parse("")
+	parsedNothing := strings.Count(p.env.ID, uuid.Nil.String()) > strings.Count(id, uuid.Nil.String()) // as from uuid.Parse("")
 	replaced := strings.Contains(id, trialUUID) && len(p.env.ID) > len(id)-len(trialUUID) && !parsedNothing
 	if id != p.env.ID && !replaced && idWith("") == p.env.ID { // the second call tells a random id apart
 		p.own = *p.env
