@@ -221,17 +221,18 @@ func (w *world) settle(patience time.Duration) (state model.State) {
 	var err error
 	most := 10 * patience
 	if w.virtual {
-		most *= 5 // a stopped subscription repeats only two failed events in a minute
+		most += defaultOutageWait // if only bad events of five keys are left, they look like an outage
 	}
-	calls := 0 // during an outage only the calls change
+	attempts := 0 // during an outage nothing else changes
 	for unchanged, total := time.Duration(0), time.Duration(0); unchanged < patience && total < most; {
 		w.restart() // a process may have passed its crash point just before the faults stopped
 		h := w.facts()
 		h.End, err = w.observe()
-		switch {
+		// An unreadable event has tries, but no calls.
+		switch n := len(h.Calls) + len(h.Tries) + len(h.Watching.Sights); {
 		case err != nil:
-		case !reflect.DeepEqual(h.End, state) || len(h.Calls)+len(h.Watching.Sights) != calls:
-			state, calls, unchanged = h.End, len(h.Calls)+len(h.Watching.Sights), 0
+		case !reflect.DeepEqual(h.End, state) || n != attempts:
+			state, attempts, unchanged = h.End, n, 0
 		case model.Finished(h):
 			return state
 		}
