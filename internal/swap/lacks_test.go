@@ -2,6 +2,7 @@ package swap_test
 
 import (
 	"context"
+	"database/sql"
 	"encoding/json"
 	"strings"
 	"testing"
@@ -51,6 +52,38 @@ type storedProgress struct {
 func (s storedProgress) Progress(context.Context, transport.Subscription) (text string, revision int64, err error) {
 	data, err := json.Marshal(s.progress)
 	return string(data), 1, err
+}
+
+// neverMoved is the table of a group without a stored progress. It counts the searches in the inbox.
+type neverMoved struct {
+	swap.ProgressTable
+
+	searches int
+}
+
+func (*neverMoved) Progress(context.Context, transport.Subscription) (text string, revision int64, err error) {
+	return "", 0, sql.ErrNoRows
+}
+
+func (n *neverMoved) FirstHandled(context.Context, transport.Subscription) (int64, error) {
+	n.searches++
+	return 1, nil
+}
+
+func (*neverMoved) Began(context.Context, transport.Subscription) (int64, error) { return 1, nil }
+
+// A saga asks before each deadline, and one search reads thousands of rows.
+func TestAskingWhetherAGroupLacksEventsDoesNotSearchTheInbox(t *testing.T) {
+	t.Parallel()
+	r, err := swap.NewRouter(map[string]transport.Transport{"old": durableBroker{}, "new": durableBroker{}}, "old", nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	table := new(neverMoved)
+	err = swap.NewInbox(table).Lacks(t.Context(), r, transport.Subscription{Topic: "orders", Group: "checkout"})
+	if err != nil || table.searches != 0 {
+		t.Errorf("got %v after %d searches, want no error and no search", err, table.searches)
+	}
 }
 
 // postgresError is an error of PostgreSQL.
