@@ -409,19 +409,29 @@ func TestStatusNamesASkippedStepOfAChangeOfBroker(t *testing.T) {
 func TestStatusNamesAGroupWhoseFileHasOnlyADroppedBroker(t *testing.T) {
 	t.Parallel()
 	const moved = `{"transport": "kafka", "from": "sql"}`
+	const dropped = `{"transport": "kafka"}`
 	for name, c := range map[string]struct {
-		progress, plan string
-		lacks          bool
+		progress, plan      string
+		noRows, otherIsDown bool
+		lacks               bool
 	}{
-		"the producer uses both":   {moved, moved, false},
-		"the producer has dropped": {moved, `{"transport": "kafka"}`, true},
-		"the group has seen that":  {`{"transport": "kafka", "from": "sql", "dropped": true}`, moved, true},
+		"the producer uses both":              {progress: moved, plan: moved},
+		"the producer has dropped":            {progress: moved, plan: dropped, lacks: true},
+		"it has dropped, and has no rows":     {progress: moved, plan: `{"transport": "kafka", "change": {"follows": true}}`, noRows: true, lacks: true},
+		"the outbox never had the topic":      {progress: moved, plan: dropped, noRows: true},
+		"the group has seen that":             {progress: `{"transport": "kafka", "from": "sql", "dropped": true}`, plan: moved, lacks: true},
+		"another outbox is down":              {progress: moved, plan: moved, otherIsDown: true},
+		"it has dropped, and another is down": {progress: moved, plan: dropped, otherIsDown: true, lacks: true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			l := newLandscape(t)
-			file := l.write("shop", "shop", "log", onLog+producer+consumer("billing"))
-			l.start(file, "billing")
+			code := map[bool]int{false: exitOK, true: exitUnknown}[c.lacks]
+			if c.otherIsDown {
+				l.write("mail", "missing", "log", onLog+producer)
+				code = exitWrong
+			}
+			l.start(l.write("shop", "shop", "log", onLog+producer+consumer("billing")), "billing")
 			db, err := sql.Open("sqlite", filepath.Join(l.dir, "shop.db")+"?_pragma=busy_timeout(120000)")
 			succeeds(t, err)
 			defer db.Close()
@@ -429,10 +439,14 @@ func TestStatusNamesAGroupWhoseFileHasOnlyADroppedBroker(t *testing.T) {
 			succeeds(t, err)
 			_, err = db.Exec(`INSERT INTO seambus_outbox_routes (topic, token, plan) VALUES ('orders', 0, ?)`, c.plan)
 			succeeds(t, err)
+			if c.noRows {
+				_, err = db.Exec(`UPDATE seambus_outbox SET topic = 'bills'`)
+				succeeds(t, err)
+			}
 			if c.lacks {
-				printsAll(t, exitUnknown, []string{"status", "--config", file}, "a producer no longer publishes to sql", "transport: kafka, from: sql")
-			} else {
-				l.prints("status", exitOK)
+				l.prints("status", code, "a producer no longer publishes to sql", "transport: kafka, from: sql")
+			} else if out := l.prints("status", code); strings.Contains(out, "another broker") {
+				t.Errorf("the status doubts the group:\n%s", out)
 			}
 		})
 	}

@@ -281,22 +281,30 @@ func (q question) doubtQuiet(producers []producer) string {
 	return ""
 }
 
-func (w *Watcher) producers(ctx context.Context) (all []producer, _ error) {
+// producers returns the outboxes that can be read, and the first error of the others.
+func (w *Watcher) producers(ctx context.Context) (readable []producer, first error) {
 	for i := range w.services {
 		s := &w.services[i]
-		for j := range s.Outboxes {
-			op, err := s.Outboxes[j].Open(ctx)
-			if err != nil {
-				return nil, err
+		for _, box := range s.Outboxes {
+			r, err := follow(ctx, box)
+			if first = cmp.Or(first, err); err == nil {
+				readable = append(readable, producer{r, box, s})
 			}
-			r, err := outboxstore.Follow(ctx, op)
-			if err != nil {
-				return nil, fmt.Errorf("outbox %s: %w", op.Name(), err)
-			}
-			all = append(all, producer{r, s.Outboxes[j], s})
 		}
 	}
-	return all, nil
+	return readable, first
+}
+
+func follow(ctx context.Context, box *fleet.Outbox) (*outboxstore.Reader, error) {
+	op, err := box.Open(ctx)
+	if err != nil {
+		return nil, err
+	}
+	r, err := outboxstore.Follow(ctx, op)
+	if err != nil {
+		return nil, fmt.Errorf("outbox %s: %w", op.Name(), err)
+	}
+	return r, nil
 }
 
 // hasOtherProducer reports whether one of the latest events that the group has got from the broker is in

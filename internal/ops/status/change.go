@@ -119,7 +119,7 @@ func (f *Facts) movedTo(ctx context.Context, s *fleet.Service, sub transport.Sub
 }
 
 // skippedStep says why the file's broker may lack events of a group, or returns nil.
-func (f *Facts) skippedStep(ctx context.Context, s *fleet.Service, sub transport.Subscription, producers func() ([]producer, error)) error {
+func (f *Facts) skippedStep(ctx context.Context, s *fleet.Service, sub transport.Subscription, producers func() []producer) error {
 	if f.Transports == nil || f.activity(sub) == nil {
 		return nil
 	}
@@ -135,23 +135,27 @@ func (f *Facts) skippedStep(ctx context.Context, s *fleet.Service, sub transport
 		return err
 	}
 	if route.Transport == stored.From && !stored.Dropped { // only an event would have told the group
-		if stored.Dropped, err = hasMoved(ctx, producers, sub.Topic, stored.Transport); err != nil {
+		if stored.Dropped, err = hasMoved(ctx, producers(), sub.Topic, stored.Transport); err != nil {
 			return err
 		}
 	}
 	return stored.Lacks(route.Transport)
 }
 
-// hasMoved reports whether an outbox publishes a topic only to this transport.
-func hasMoved(ctx context.Context, producers func() ([]producer, error), topic, to string) (bool, error) {
-	all, err := producers()
-	for _, p := range all {
+// hasMoved reports whether an outbox has published a topic, and now does so only to this transport. An outbox
+// also has plans for the topics that its service only consumes.
+func hasMoved(ctx context.Context, producers []producer, topic, to string) (bool, error) {
+	for _, p := range producers {
 		plans, err := p.Plans(ctx)
-		if moved := plans[topic].Route == (broker.Route{Transport: to}); moved || err != nil {
+		moved := plans[topic].Route == broker.Route{Transport: to}
+		if moved && !plans[topic].Change.Follows {
+			moved, err = p.Has(ctx, topic)
+		}
+		if moved || err != nil && !dialect.TroubleOf(err).HidesTable() { // only a relay needs the right to read the plans
 			return moved, err
 		}
 	}
-	return false, err
+	return false, nil
 }
 
 func progressOf(ctx context.Context, s *fleet.Service, sub transport.Subscription) (*swap.Progress, error) {

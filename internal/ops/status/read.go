@@ -113,7 +113,10 @@ func (w *Watcher) askBroker(ctx context.Context, s *fleet.Service, f *Facts) Bro
 	for _, sub := range listed {
 		subs[sub] = true
 	}
-	producers := sync.OnceValues(func() ([]producer, error) { return w.producers(ctx) })
+	producers := sync.OnceValue(func() []producer {
+		readable, _ := w.producers(ctx) // each of the others has the error in its own line
+		return readable
+	})
 	var mu sync.Mutex
 	var wg sync.WaitGroup
 	for sub := range subs {

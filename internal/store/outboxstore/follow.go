@@ -26,7 +26,8 @@ func Follow(ctx context.Context, of interface{ lent() *Store }) (*Reader, error)
 	if err != nil {
 		return nil, err
 	}
-	o := &Reader{tables: tables, Plans: s.Leases.Plans}
+	routes := Routes{SQL: s.bounded, In: s.db}
+	o := &Reader{tables: tables, Plans: routes.Plans, Has: routes.Has}
 	return o, o.ReadRetention(ctx)
 }
 

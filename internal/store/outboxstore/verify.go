@@ -17,8 +17,9 @@ type Reader struct {
 	tables *scan.Reader
 	has    map[[2]string]bool // see [Reader.HasSource]
 
-	// Plans returns the plans for changes of broker. Only [Follow] sets it.
+	// Plans and Has are the methods of [Routes]. Only [Follow] sets them.
 	Plans swap.ReadPlans
+	Has   func(ctx context.Context, topic string) (bool, error)
 	// Topics has the topics of all rows, and Last the highest number of a row, at the time of [OpenReader].
 	Topics []string
 	Last   int64
