@@ -401,3 +401,18 @@ func (f *connection) inbox(c *cobra.Command) (place, error) {
 	}
 	return f.configured(cfg, cfg.InboxDatabase())
 }
+
+// databasesWithTables returns the sorted names of the databases of inbox, outboxes and transport.
+func databasesWithTables(cfg *config.Config) (names []string) {
+	if cfg.Inbox != nil {
+		names = append(names, cfg.InboxDatabase())
+	}
+	for name := range cfg.Outboxes {
+		names = append(names, cfg.OutboxDatabase(name))
+	}
+	if name, _, ok := cfg.TransportTables(); ok {
+		names = append(names, name)
+	}
+	slices.Sort(names)
+	return slices.Compact(names)
+}

@@ -89,15 +89,7 @@ func (f *migrateFlags) replaceServers(c *cobra.Command, root *yaml.Node, problem
 
 // checkDialect returns an error if the dialect of a printed database is unknown, or is not that of --dialect.
 func (f *migrateFlags) checkDialect(cfg *config.Config, guessed []string) error {
-	used := []string{cfg.InboxDatabase()}
-	for name := range cfg.Outboxes {
-		used = append(used, cfg.OutboxDatabase(name))
-	}
-	if name, _, ok := cfg.TransportTables(); ok {
-		used = append(used, name)
-	}
-	slices.Sort(used)
-	for _, name := range used {
+	for _, name := range databasesWithTables(cfg) {
 		db, ok := cfg.Databases[name]
 		switch {
 		case !ok || f.database != "" && name != f.database:

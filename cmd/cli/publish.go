@@ -189,11 +189,7 @@ func (f *publishFlags) sendThroughOutbox(ctx context.Context, cfg *config.Config
 	for topic := range cfg.Encryption { // an outbox refuses keys for a topic that its program does not declare
 		topicnames.Add(topic)
 	}
-	names := []string{cfg.OutboxDatabase(f.outbox)}
-	if name, _, ok := cfg.TransportTables(); ok {
-		names = append(names, name)
-	}
-	for _, name := range names { // Open would create their files
+	for _, name := range databasesWithTables(cfg) { // Open would create their files
 		at, err := (&connection{config: f.file}).configured(cfg, name)
 		if err := cmp.Or(err, at.exists()); err != nil {
 			return fmt.Errorf("nothing was sent: %w", err)

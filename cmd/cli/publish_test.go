@@ -70,14 +70,15 @@ func TestPublishCreatesNoDatabase(t *testing.T) {
 	}
 }
 
-func TestPublishThroughAnOutboxNeedsTheBrokersDatabaseToo(t *testing.T) {
+func TestPublishThroughAnOutboxNeedsEachDatabaseWithTables(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
-	succeeds(t, os.WriteFile(dir+"/main.db", nil, 0o600))
 	file := billingFile(t, fmt.Sprintf("service: shop\ntransport: sql://log\ndatabases: {main: {url: 'sqlite://%s/main.db'}, log: {url: 'sqlite://%[1]s/log.db'}, "+
-		"cache: {url: 'sqlite://%[1]s/cache.db'}}\noutboxes: {default: {database: main}}", dir))
-	publishes(t, exitUsage, file, publishShipped+" --record", `{"order": "a", "n": 1}`, "nothing was sent", "log.db", "does not exist")
-	succeeds(t, os.WriteFile(dir+"/log.db", nil, 0o600))
+		"ids: {url: 'sqlite://%[1]s/ids.db'}, cache: {url: 'sqlite://%[1]s/cache.db'}}\noutboxes: {default: {database: main}}\ninbox: {database: ids}", dir))
+	for _, name := range []string{"ids.db", "log.db", "main.db"} {
+		publishes(t, exitUsage, file, publishShipped+" --record", `{"order": "a", "n": 1}`, "nothing was sent", name, "does not exist")
+		succeeds(t, os.WriteFile(dir+"/"+name, nil, 0o600))
+	}
 	publishes(t, exitOK, file, publishShipped+" --record", `{"order": "a", "n": 1}`, "recorded 1 event")
 }
 
