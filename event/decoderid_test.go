@@ -31,6 +31,7 @@ func TestAnIDThatADecoderBuildsFromAnEmptyUUIDIsRefused(t *testing.T) {
 		"from the body":              {"", func(m *message.Message) string { return "legacy-" + string(m.Payload) }, false},
 		"the body in its place":      {"", func(m *message.Message) string { return "legacy-" + cmp.Or(m.UUID, string(m.Payload)) }, false},
 		"a nil UUID of its own":      {"", func(m *message.Message) string { return uuid.Nil.String() + cmp.Or(m.UUID, "41") }, false},
+		"a nil UUID in its place":    {"", func(m *message.Message) string { return cmp.Or(m.UUID, uuid.Nil.String()+"/41") }, false},
 		"a header in its place":      {"", func(m *message.Message) string { return cmp.Or(m.UUID, m.Metadata["event_id"]) }, false},
 		"a random one":               {"", func(*message.Message) string { return event.NewID() }, false},
 	} {

@@ -282,7 +282,7 @@ func (p *parsed) dropIDOfNothing(decode Decoder) {
 		return p.env.ID
 	}
 	id := idWith(trialUUID)
-	parsedNothing := strings.Count(p.env.ID, uuid.Nil.String()) > strings.Count(id, uuid.Nil.String()) // as from uuid.Parse("")
+	parsedNothing := p.env.ID == strings.ReplaceAll(id, trialUUID, uuid.Nil.String()) // as from uuid.Parse("")
 	replaced := strings.Contains(id, trialUUID) && len(p.env.ID) > len(id)-len(trialUUID) && !parsedNothing
 	if id != p.env.ID && !replaced && idWith("") == p.env.ID { // the second call tells a random id apart
 		p.own = *p.env
