@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"path"
+	"strings"
 	"testing"
 
 	"github.com/ThreeDotsLabs/watermill/message"
@@ -25,6 +26,7 @@ func TestAnIDThatADecoderBuildsFromAnEmptyUUIDIsRefused(t *testing.T) {
 		"a prefix that the body has": {"", func(m *message.Message) string { return "order-" + m.UUID }, true},
 		"the body and the UUID":      {"", func(m *message.Message) string { return string(m.Payload) + m.UUID }, true},
 		"a path":                     {"", func(m *message.Message) string { return path.Join("orders", m.UUID) }, true},
+		"a path around it":           {"", func(m *message.Message) string { return path.Join("orders", m.UUID, "v1") }, true},
 		"a digest":                   {"", func(m *message.Message) string { return fmt.Sprintf("%x", sha256.Sum256([]byte(m.UUID))) }, true},
 		"a parsed UUID":              {"", func(m *message.Message) string { id, _ := uuid.Parse(m.UUID); return id.String() }, true},
 		"from a UUID":                {"u1", func(m *message.Message) string { return "legacy-" + m.UUID }, false},
@@ -32,13 +34,16 @@ func TestAnIDThatADecoderBuildsFromAnEmptyUUIDIsRefused(t *testing.T) {
 		"the body in its place":      {"", func(m *message.Message) string { return "legacy-" + cmp.Or(m.UUID, string(m.Payload)) }, false},
 		"a nil UUID of its own":      {"", func(m *message.Message) string { return uuid.Nil.String() + cmp.Or(m.UUID, "41") }, false},
 		"a nil UUID in its place":    {"", func(m *message.Message) string { return cmp.Or(m.UUID, uuid.Nil.String()+"/41") }, false},
-		"a header in its place":      {"", func(m *message.Message) string { return cmp.Or(m.UUID, m.Metadata["event_id"]) }, false},
-		"a random one":               {"", func(*message.Message) string { return event.NewID() }, false},
+		"a short id without prefix": {"", func(m *message.Message) string {
+			return map[bool]string{true: "41", false: "legacy-" + m.UUID}[m.UUID == ""]
+		}, false},
+		"a header in its place": {"", func(m *message.Message) string { return cmp.Or(m.UUID, m.Metadata["event_id"]) }, false},
+		"a random one":          {"", func(*message.Message) string { return event.NewID() }, false},
 	} {
 		msg := message.NewMessage(c.uuid, []byte("order-41"))
 		msg.Metadata["event_id"] = "7"
 		event.Attach(msg, func(m *message.Message) (*event.Envelope, error) { return &event.Envelope{ID: c.id(m)}, nil })
-		if _, err := event.Of(msg); errors.Is(err, event.ErrContract) != c.refused {
+		if _, err := event.Of(msg); errors.Is(err, event.ErrContract) != c.refused || c.refused && !strings.Contains(err.Error(), "has no UUID") {
 			t.Errorf("%s: got %v", name, err)
 		}
 	}

@@ -268,7 +268,8 @@ const trialUUID = "5ea3b050-0000-4000-8000-000000000001"
 
 // dropIDOfNothing removes an id that a decoder has built from an empty UUID, as in "legacy-" + msg.UUID. All such
 // messages would get one id, and an inbox would drop them as copies. The id stays if the decoder has put
-// something in the place of the UUID, as in cmp.Or(msg.UUID, body.ID).
+// something in the place of the UUID, as in cmp.Or(msg.UUID, body.ID): then it is longer than the text around the
+// UUID, or has other characters. A hash does not show that, so it is removed.
 func (p *parsed) dropIDOfNothing(decode Decoder) {
 	if p.err != nil || p.env == nil || p.msg.UUID != "" || p.env.ID == p.msg.Metadata[MetaID] {
 		return
@@ -283,7 +284,8 @@ func (p *parsed) dropIDOfNothing(decode Decoder) {
 	}
 	id := idWith(trialUUID)
 	parsedNothing := p.env.ID == strings.ReplaceAll(id, trialUUID, uuid.Nil.String()) // as from uuid.Parse("")
-	replaced := strings.Contains(id, trialUUID) && len(p.env.ID) > len(id)-len(trialUUID) && !parsedNothing
+	rest := strings.ReplaceAll(id, trialUUID, "")
+	replaced := rest != id && !parsedNothing && (len(p.env.ID) > len(rest) || strings.Trim(p.env.ID, rest) != "")
 	if id != p.env.ID && !replaced && idWith("") == p.env.ID { // the second call tells a random id apart
 		p.own = *p.env
 		p.own.ID, p.env = "", &p.own
