@@ -123,6 +123,24 @@ func restartDuringBacklog(w *world) {
 	}
 	w.isBack()
 	w.start(consumer)
+	w.await("the backlog is handled", func() bool {
+		handled := w.waitingEvents() < 4*keysOfAProducer
+		return !w.redriveAfterCrashes() && handled
+	})
+}
+
+// redriveAfterCrashes reports whether there were dead letters. Each kill comes during a call, so the bus cannot
+// tell the called events from ones that kill their process. No letter may have another cause.
+func (w *world) redriveAfterCrashes() bool {
+	if w.parked("dead") == 0 {
+		return false
+	}
+	if n := w.db.primary.count(`SELECT count(*) FROM seambus_parked WHERE state = 'dead' AND reason NOT LIKE '%has crashed 4 times%'`); n > 0 {
+		w.t.Fatalf("%d dead letters have another cause than crashes", n)
+	}
+	run(w.t, w.seambus("deadletter", "redrive", "--config", w.file(consumer), "--topic", "orders", "--by", operator, "--why", w.name))
+	w.notef("the dead letters of the crashes are redriven")
+	return true
 }
 
 // startSlowConsumer returns when a handler has begun, so the process is the active consumer.
