@@ -38,15 +38,11 @@ func (e *Envelope) check() error {
 	return nil
 }
 
-// checkRead is check for an envelope that was read from msg. It names the remedy for a missing id.
+// checkRead is check for an envelope that was read from msg. It names the remedy for a missing id on SQS.
 func (e *Envelope) checkRead(msg *message.Message) error {
 	if e.ID == "" && msg.Metadata[header.SQSMessageID] != "" {
 		return fmt.Errorf("the message has no id: set deduplication_ids of its queue to unique if each event has its own deduplication id, "+
 			"or to reused if a new event may have an earlier one, and then redrive it: %w", ErrInvalid)
-	}
-	if e.ID == "" && msg.UUID == "" {
-		return fmt.Errorf("the message has no UUID, and the id is empty or was built from that UUID: "+
-			"let a decoder take the id only from the body or a header, and then redrive the message: %w", ErrInvalid)
 	}
 	return e.check()
 }

@@ -306,6 +306,9 @@ func (p *parsed) checkDecoded() {
 		if err := p.env.checkRead(p.msg); err != nil {
 			p.err = fmt.Errorf("event: the decoder's envelope: %w", err)
 		}
+		if p.env.ID == "" && p.msg.UUID == "" {
+			p.err = fmt.Errorf("%w; the message has no UUID, so a decoder can take the id only from the body or a header", p.err)
+		}
 	}
 }
 

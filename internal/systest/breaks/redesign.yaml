@@ -42,8 +42,8 @@
 
 - promise: An id that a decoder builds from an empty UUID is refused.
   file: event/envelope.go
-  old: 'len(p.env.ID) > len(id)-len(trialUUID)'
-  new: 'len(p.env.ID) >= len(id)-len(trialUUID)'
+  old: 'len(p.env.ID) > len(rest)'
+  new: 'len(p.env.ID) >= len(rest)'
   package: event
   test: TestAnIDThatADecoderBuildsFromAnEmptyUUIDIsRefused
 
