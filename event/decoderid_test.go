@@ -13,6 +13,7 @@ import (
 	"github.com/google/uuid"
 
 	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/internal/events/header"
 )
 
 func TestAnIDThatADecoderBuildsFromAnEmptyUUIDIsRefused(t *testing.T) {
@@ -34,8 +35,8 @@ func TestAnIDThatADecoderBuildsFromAnEmptyUUIDIsRefused(t *testing.T) {
 		"the body in its place":      {"", func(m *message.Message) string { return "legacy-" + cmp.Or(m.UUID, string(m.Payload)) }, false},
 		"a nil UUID of its own":      {"", func(m *message.Message) string { return uuid.Nil.String() + cmp.Or(m.UUID, "41") }, false},
 		"a nil UUID in its place":    {"", func(m *message.Message) string { return cmp.Or(m.UUID, uuid.Nil.String()+"/41") }, false},
-		"a short id without prefix": {"", func(m *message.Message) string {
-			return map[bool]string{true: "41", false: "legacy-" + m.UUID}[m.UUID == ""]
+		"a short id that the prefix has": {"", func(m *message.Message) string {
+			return map[bool]string{true: "24", false: "shop-2024-" + m.UUID}[m.UUID == ""]
 		}, false},
 		"a header in its place": {"", func(m *message.Message) string { return cmp.Or(m.UUID, m.Metadata["event_id"]) }, false},
 		"a random one":          {"", func(*message.Message) string { return event.NewID() }, false},
@@ -44,6 +45,27 @@ func TestAnIDThatADecoderBuildsFromAnEmptyUUIDIsRefused(t *testing.T) {
 		msg.Metadata["event_id"] = "7"
 		event.Attach(msg, func(m *message.Message) (*event.Envelope, error) { return &event.Envelope{ID: c.id(m)}, nil })
 		if _, err := event.Of(msg); errors.Is(err, event.ErrContract) != c.refused || c.refused && !strings.Contains(err.Error(), "has no UUID") {
+			t.Errorf("%s: got %v", name, err)
+		}
+	}
+}
+
+func TestOnSQSNoFallbackOfADecoderReplacesTheChoiceOfAnID(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		id      func(*message.Message) string
+		refused bool
+	}{
+		"a placeholder":         {func(m *message.Message) string { return cmp.Or(m.UUID, "unknown") }, true},
+		"a padded UUID":         {func(m *message.Message) string { return fmt.Sprintf("l-%036s", m.UUID) }, true},
+		"the body in its place": {func(m *message.Message) string { return cmp.Or(m.UUID, string(m.Payload)) }, true},
+		"the body alone":        {func(m *message.Message) string { return string(m.Payload) }, false},
+		"the body first":        {func(m *message.Message) string { return cmp.Or(string(m.Payload), m.UUID) }, false},
+	} {
+		msg := message.NewMessage("", []byte("order-41"))
+		msg.Metadata[header.SQSMessageID] = "m1"
+		event.Attach(msg, func(m *message.Message) (*event.Envelope, error) { return &event.Envelope{ID: c.id(m)}, nil })
+		if _, err := event.Of(msg); errors.Is(err, event.ErrContract) != c.refused || c.refused && !strings.Contains(err.Error(), "deduplication_ids") {
 			t.Errorf("%s: got %v", name, err)
 		}
 	}

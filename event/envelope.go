@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"strings"
 	"time"
+	"unicode"
 
 	"github.com/ThreeDotsLabs/watermill/message"
 	"github.com/google/uuid"
@@ -268,8 +269,8 @@ const trialUUID = "5ea3b050-0000-4000-8000-000000000001"
 
 // dropIDOfNothing removes an id that a decoder has built from an empty UUID, as in "legacy-" + msg.UUID. All such
 // messages would get one id, and an inbox would drop them as copies. The id stays if the decoder has put
-// something in the place of the UUID, as in cmp.Or(msg.UUID, body.ID): then it is longer than the text around the
-// UUID, or has other characters. A hash does not show that, so it is removed.
+// letters or digits in the place of the UUID, as in cmp.Or(msg.UUID, body.ID). A hash does not show that, so it is
+// removed. On SQS only a missing setting leaves the UUID empty, and no fallback of a decoder may hide that.
 func (p *parsed) dropIDOfNothing(decode Decoder) {
 	if p.err != nil || p.env == nil || p.msg.UUID != "" || p.env.ID == p.msg.Metadata[MetaID] {
 		return
@@ -285,11 +286,16 @@ func (p *parsed) dropIDOfNothing(decode Decoder) {
 	id := idWith(trialUUID)
 	parsedNothing := p.env.ID == strings.ReplaceAll(id, trialUUID, uuid.Nil.String()) // as from uuid.Parse("")
 	rest := strings.ReplaceAll(id, trialUUID, "")
-	replaced := rest != id && !parsedNothing && (len(p.env.ID) > len(rest) || strings.Trim(p.env.ID, rest) != "")
+	onSQS := p.msg.Metadata[header.SQSMessageID] != ""
+	replaced := !onSQS && rest != id && !parsedNothing && lettersAndDigits(p.env.ID) != lettersAndDigits(rest)
 	if id != p.env.ID && !replaced && idWith("") == p.env.ID { // the second call tells a random id apart
 		p.own = *p.env
 		p.own.ID, p.env = "", &p.own
 	}
+}
+
+func lettersAndDigits(s string) string {
+	return strings.Join(strings.FieldsFunc(s, func(r rune) bool { return !unicode.IsLetter(r) && !unicode.IsDigit(r) }), "")
 }
 
 // checkDecoded sets an error if the decoder returned no envelope or an invalid one.
@@ -307,7 +313,7 @@ func (p *parsed) checkDecoded() {
 			p.err = fmt.Errorf("event: the decoder's envelope: %w", err)
 		}
 		if p.env.ID == "" && p.msg.UUID == "" {
-			p.err = fmt.Errorf("%w; the message has no UUID, so a decoder can take the id only from the body or a header", p.err)
+			p.err = fmt.Errorf("%w; the message has no UUID, so a decoder must take the id from the body or a header, without msg.UUID", p.err)
 		}
 	}
 }

@@ -42,10 +42,17 @@
 
 - promise: An id that a decoder builds from an empty UUID is refused.
   file: event/envelope.go
-  old: 'len(p.env.ID) > len(rest)'
-  new: 'len(p.env.ID) >= len(rest)'
+  old: 'lettersAndDigits(p.env.ID) != lettersAndDigits(rest)'
+  new: 'p.env.ID != rest'
   package: event
   test: TestAnIDThatADecoderBuildsFromAnEmptyUUIDIsRefused
+
+- promise: On SQS, no fallback of a decoder replaces the choice of an id.
+  file: event/envelope.go
+  old: '!onSQS &&'
+  new: '(onSQS || !onSQS) &&'
+  package: event
+  test: TestOnSQSNoFallbackOfADecoderReplacesTheChoiceOfAnID
 
 - promise: The global propagator sends no baggage without the key.
   file: internal/observe/tracing/tracing.go
