@@ -56,11 +56,16 @@ func TestOnSQSNoFallbackOfADecoderReplacesTheChoiceOfAnID(t *testing.T) {
 		id      func(*message.Message) string
 		refused bool
 	}{
-		"a placeholder":         {func(m *message.Message) string { return cmp.Or(m.UUID, "unknown") }, true},
-		"a padded UUID":         {func(m *message.Message) string { return fmt.Sprintf("l-%036s", m.UUID) }, true},
-		"the body in its place": {func(m *message.Message) string { return cmp.Or(m.UUID, string(m.Payload)) }, true},
-		"the body alone":        {func(m *message.Message) string { return string(m.Payload) }, false},
-		"the body first":        {func(m *message.Message) string { return cmp.Or(string(m.Payload), m.UUID) }, false},
+		"a placeholder":             {func(m *message.Message) string { return cmp.Or(m.UUID, "unknown") }, true},
+		"a padded UUID":             {func(m *message.Message) string { return fmt.Sprintf("l-%036s", m.UUID) }, true},
+		"the body in its place":     {func(m *message.Message) string { return cmp.Or(m.UUID, string(m.Payload)) }, true},
+		"a random one in its place": {func(m *message.Message) string { return cmp.Or(m.UUID, event.NewID()) }, true},
+		"a digest of that": {func(m *message.Message) string {
+			return fmt.Sprintf("%x", sha256.Sum256([]byte(cmp.Or(m.UUID, event.NewID()))))
+		}, true},
+		"always a random one": {func(*message.Message) string { return event.NewID() }, false},
+		"the body alone":      {func(m *message.Message) string { return string(m.Payload) }, false},
+		"the body first":      {func(m *message.Message) string { return cmp.Or(string(m.Payload), m.UUID) }, false},
 	} {
 		msg := message.NewMessage("", []byte("order-41"))
 		msg.Metadata[header.SQSMessageID] = "m1"

@@ -268,9 +268,7 @@ func callDecoder(decode Decoder, msg *message.Message) (env *Envelope, err error
 const trialUUID = "5ea3b050-0000-4000-8000-000000000001"
 
 // dropIDOfNothing removes an id that a decoder has built from an empty UUID, as in "legacy-" + msg.UUID. All such
-// messages would get one id, and an inbox would drop them as copies. The id stays if the decoder has put
-// letters or digits in the place of the UUID, as in cmp.Or(msg.UUID, body.ID). A hash does not show that, so it is
-// removed. On SQS only a missing setting leaves the UUID empty, and no fallback of a decoder may hide that.
+// messages would get one id, and an inbox would drop them as copies. An id that is always random stays.
 func (p *parsed) dropIDOfNothing(decode Decoder) {
 	if p.err != nil || p.env == nil || p.msg.UUID != "" || p.env.ID == p.msg.Metadata[MetaID] {
 		return
@@ -284,14 +282,25 @@ func (p *parsed) dropIDOfNothing(decode Decoder) {
 		return p.env.ID
 	}
 	id := idWith(trialUUID)
-	parsedNothing := p.env.ID == strings.ReplaceAll(id, trialUUID, uuid.Nil.String()) // as from uuid.Parse("")
-	rest := strings.ReplaceAll(id, trialUUID, "")
-	onSQS := p.msg.Metadata[header.SQSMessageID] != ""
-	replaced := !onSQS && rest != id && !parsedNothing && lettersAndDigits(p.env.ID) != lettersAndDigits(rest)
-	if id != p.env.ID && !replaced && idWith("") == p.env.ID { // the second call tells a random id apart
+	drop := id != p.env.ID
+	if p.msg.Metadata[header.SQSMessageID] != "" {
+		// On SQS only a missing setting leaves the UUID empty, and no fallback may hide that.
+		drop = drop && idWith(trialUUID) == id
+	} else {
+		drop = drop && !hasFallback(p.env.ID, id) && idWith("") == p.env.ID
+	}
+	if drop {
 		p.own = *p.env
 		p.own.ID, p.env = "", &p.own
 	}
+}
+
+// hasFallback reports whether id has letters or digits where trialID has trialUUID, as from cmp.Or(msg.UUID, body.ID).
+// A hash does not show that.
+func hasFallback(id, trialID string) bool {
+	rest := strings.ReplaceAll(trialID, trialUUID, "")
+	parsedNothing := id == strings.ReplaceAll(trialID, trialUUID, uuid.Nil.String()) // as from uuid.Parse("")
+	return rest != trialID && !parsedNothing && lettersAndDigits(id) != lettersAndDigits(rest)
 }
 
 func lettersAndDigits(s string) string {

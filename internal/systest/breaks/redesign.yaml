@@ -42,15 +42,15 @@
 
 - promise: An id that a decoder builds from an empty UUID is refused.
   file: event/envelope.go
-  old: 'lettersAndDigits(p.env.ID) != lettersAndDigits(rest)'
-  new: 'p.env.ID != rest'
+  old: 'lettersAndDigits(id) != lettersAndDigits(rest)'
+  new: 'id != rest'
   package: event
   test: TestAnIDThatADecoderBuildsFromAnEmptyUUIDIsRefused
 
 - promise: On SQS, no fallback of a decoder replaces the choice of an id.
   file: event/envelope.go
-  old: '!onSQS &&'
-  new: '(onSQS || !onSQS) &&'
+  old: 'idWith(trialUUID) == id'
+  new: 'idWith("") == p.env.ID'
   package: event
   test: TestOnSQSNoFallbackOfADecoderReplacesTheChoiceOfAnID
 
