@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"path"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -63,12 +64,14 @@ func TestOnSQSNoFallbackOfADecoderReplacesTheChoiceOfAnID(t *testing.T) {
 		"a digest of that": {func(m *message.Message) string {
 			return fmt.Sprintf("%x", sha256.Sum256([]byte(cmp.Or(m.UUID, event.NewID()))))
 		}, true},
-		"always a random one": {func(*message.Message) string { return event.NewID() }, false},
-		"the body alone":      {func(m *message.Message) string { return string(m.Payload) }, false},
-		"the body first":      {func(m *message.Message) string { return cmp.Or(string(m.Payload), m.UUID) }, false},
+		"a parsed deduplication id": {func(m *message.Message) string { n, _ := strconv.Atoi(m.UUID); return strconv.Itoa(n) }, true},
+		"a parsed message id":       {func(m *message.Message) string { id, _ := uuid.Parse(m.UUID); return id.String() }, true},
+		"always a random one":       {func(*message.Message) string { return event.NewID() }, false},
+		"the body alone":            {func(m *message.Message) string { return string(m.Payload) }, false},
+		"the body first":            {func(m *message.Message) string { return cmp.Or(string(m.Payload), m.UUID) }, false},
 	} {
 		msg := message.NewMessage("", []byte("order-41"))
-		msg.Metadata[header.SQSMessageID] = "m1"
+		msg.Metadata[header.SQSMessageID], msg.Metadata[header.SQSDedupID] = "0b1f6c1e-6f0a-4d53-9a55-3c1d2e7f8a90", "1041"
 		event.Attach(msg, func(m *message.Message) (*event.Envelope, error) { return &event.Envelope{ID: c.id(m)}, nil })
 		if _, err := event.Of(msg); errors.Is(err, event.ErrContract) != c.refused || c.refused && !strings.Contains(err.Error(), "deduplication_ids") {
 			t.Errorf("%s: got %v", name, err)

@@ -203,7 +203,7 @@ func WithSequence(msg *message.Message) (*Envelope, error) {
 }
 
 // Decoder turns a message into an envelope, for topics whose producer does not use CloudEvents. The
-// bus calls it once per delivery, or up to three times for a message without a UUID. It must be safe for concurrent use and must not modify the
+// bus calls it once per delivery, or several times for a message without a UUID. It must be safe for concurrent use and must not modify the
 // message. The envelope may share the message's payload. Take its Time from the message, or leave it zero: with
 // time.Now, an answer that has waited would come after a saga's deadline.
 //
@@ -281,13 +281,14 @@ func (p *parsed) dropIDOfNothing(decode Decoder) {
 		}
 		return p.env.ID
 	}
-	id := idWith(trialUUID)
-	drop := id != p.env.ID
-	if p.msg.Metadata[header.SQSMessageID] != "" {
-		// On SQS only a missing setting leaves the UUID empty, and no fallback may hide that.
-		drop = drop && idWith(trialUUID) == id
+	var drop bool
+	if md := p.msg.Metadata; md[header.SQSMessageID] != "" {
+		// On SQS a setting chooses one of two ids as the UUID. Without it, neither may change the decoder's id.
+		changes := func(own string) bool { id := idWith(own); return id != p.env.ID && idWith(own) == id }
+		drop = changes(md[header.SQSMessageID]) || changes(md[header.SQSDedupID])
 	} else {
-		drop = drop && !hasFallback(p.env.ID, id) && idWith("") == p.env.ID
+		id := idWith(trialUUID)
+		drop = id != p.env.ID && !hasFallback(p.env.ID, id) && idWith("") == p.env.ID
 	}
 	if drop {
 		p.own = *p.env

@@ -21,7 +21,7 @@ const (
 	MetaGroupID = "MessageGroupId"
 	// MetaDedupID holds the MessageDeduplicationId, which may also be the message's UUID; see
 	// [Queue.DeduplicationIDs].
-	MetaDedupID = sqsapi.MetaDedupID
+	MetaDedupID = header.SQSDedupID
 )
 
 // attrMessageID is the attribute in which a bridge passes on the id that it has chosen for a message.

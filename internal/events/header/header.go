@@ -55,6 +55,8 @@ const (
 	// SQSMessageID holds the id that SQS has given to another program's message, if it is unknown which
 	// id identifies the event. An attribute of that program may have the name MessageId.
 	SQSMessageID = "seambus_sqs_message_id"
+	// SQSDedupID holds the deduplication id of another program's message.
+	SQSDedupID = "MessageDeduplicationId"
 )
 
 // The headers that a dead letter adds to the message it is about.

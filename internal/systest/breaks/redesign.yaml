@@ -49,7 +49,7 @@
 
 - promise: On SQS, no fallback of a decoder replaces the choice of an id.
   file: event/envelope.go
-  old: 'idWith(trialUUID) == id'
+  old: 'idWith(own) == id'
   new: 'idWith("") == p.env.ID'
   package: event
   test: TestOnSQSNoFallbackOfADecoderReplacesTheChoiceOfAnID

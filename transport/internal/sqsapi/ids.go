@@ -8,15 +8,12 @@ const (
 	ReusedIDs = "reused"
 )
 
-// MetaDedupID is the header with the deduplication id of another program's message.
-const MetaDedupID = "MessageDeduplicationId"
-
 // IDHeader returns the header with the id that a value of deduplication_ids chooses. It returns "" for
 // any other value.
 func IDHeader(ids string) string {
 	switch ids {
 	case UniqueIDs:
-		return MetaDedupID
+		return header.SQSDedupID
 	case ReusedIDs:
 		return header.SQSMessageID
 	}
