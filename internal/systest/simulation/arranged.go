@@ -34,7 +34,8 @@ func FollowUpsBeforeARestore() *Plan {
 // that cancels it fails until the given time.
 func DeadlineBehindItsCancellation(till model.Time) *Plan {
 	return arranged(single, []string{"sagas", "verify"},
-		sagaStep{Events: map[int]sagaEvent{0: {Delay: time.Second}}}, wait{500 * time.Millisecond},
+		sagaStep{Events: map[int]sagaEvent{0: {Delay: 1700 * time.Millisecond}}},
+		wait{700 * time.Millisecond}, // past the relay's poll: events that arrive together may share a transaction, and fail together
 		sagaStep{Events: map[int]sagaEvent{2: {SagaEvent: model.SagaEvent{Cancels: true}, FailsTill: till}}})
 }
 
