@@ -6,6 +6,7 @@ import (
 	"log/slog"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -20,7 +21,6 @@ import (
 	"github.com/seambus/seambus/internal/testkit/await"
 	"github.com/seambus/seambus/internal/testkit/dialecttest"
 	"github.com/seambus/seambus/middleware"
-	"github.com/seambus/seambus/saga"
 )
 
 // note is an event of one key whose id is its name. A name that begins with "bad" fails. If the name
@@ -99,14 +99,10 @@ func TestWhichEventsPassADeadLetter(t *testing.T) {
 		events, want string
 	}{
 		"no versions":                   {nil, "a bad b c", "bad:holds b:held c:held"},
-		"higher versions":               {nil, "a1 bad2 b3 c4", "bad2:dead"},
+		"higher versions":               {nil, "a1 bad2 b3 c4", "bad2:holds b3:held c4:held"},
 		"equal and lower version":       {nil, "bad2 a2 b1", "bad2:holds a2:held b1:held"},
-		"higher behind lower versions":  {nil, "bad2 a2 b1 c3 d", "bad2:dead a2:stale b1:stale"},
-		"event without a version":       {nil, "bad2 a b3", "bad2:holds a:held b3:held"},
-		"letter without a version":      {nil, "bad a1", "bad:holds a1:held"},
-		"the higher version fails too":  {nil, "bad2 a2 bad3 b", "bad2:dead bad3:holds a2:held b:held"},
-		"two letters are replaced":      {nil, "bad2 bad3 a4", "bad2:dead bad3:dead"},
-		"versions from a decoder":       {versionInBody, "bad longer", "bad:dead"},
+		"versions from a decoder":       {versionInBody, "bad longer", "bad:holds longer:held"},
+		"higher versions with pass":     {bus.WithOnDead(bus.PassKey), "a1 bad2 b3", "bad2:dead"},
 		"hold by name":                  {bus.WithOnDead(bus.HoldKey), "bad2 a3", "bad2:holds a3:held"},
 		"pass by name":                  {bus.WithOnDead(bus.PassKey), "bad a", "bad:dead"},
 		"any order":                     {bus.WithAnyOrder(), "bad a", "bad:dead"},
@@ -135,33 +131,37 @@ func TestWhichEventsPassADeadLetter(t *testing.T) {
 	}
 }
 
-func TestHigherVersionPassesTheLetterOfAnOperatorOnEachDatabase(t *testing.T) {
+func TestHigherVersionsWaitForTheRedriveOfADeadLetter(t *testing.T) {
 	t.Parallel()
 	dialecttest.Each(t, func(t *testing.T, d dialecttest.Database) {
 		in, err := inbox.New(d.Migrated(t, dialect.SetInbox))
 		if err != nil {
 			t.Fatal(err)
 		}
+		var fixed atomic.Bool
+		handled := make(chan string, 3)
 		b := newBus(t, newMemory(t), bus.WithInbox(in))
-		handleNotes(b, bus.RetryAfter(errNoStock, time.Hour))
+		bus.Handle(b, notes, "reader", func(_ context.Context, e versionedNote) error {
+			if e.Name == "placed1" && !fixed.Load() {
+				return bus.Permanent(errNoStock)
+			}
+			handled <- e.Name
+			return nil
+		}, bus.Ignore[note]())
 		start(t, b)
-		step := func(publish string, giveUp bool, want string) {
-			t.Helper()
-			if giveUp {
-				_, err = in.GiveUp(t.Context(), inbox.Order{All: true, By: "ada", Why: "test"})
-			} else {
-				err = b.Publish(t.Context(), notes, notesOf(publish)...)
-			}
-			if err != nil {
-				t.Fatal(err)
-			}
-			await.Success(t, want, func() error { return keptNotes(t.Context(), in, want) })
+		if err := b.Publish(t.Context(), notes, notesOf("placed1 added2 paid3")...); err != nil {
+			t.Fatal(err)
 		}
-		step("bad2 a2 b1 c3", false, "bad2:ready a2:held b1:held c3:held")
-		step("", true, "bad2:dead a2:stale b1:stale")
-		step("bad4", false, "bad2:dead bad4:ready a2:stale b1:stale")
-		step("", true, "bad2:dead bad4:holds a2:stale b1:stale")
-		step("d5", false, "bad2:dead bad4:dead a2:stale b1:stale")
+		await.Success(t, "the blocked key", func() error { return keptNotes(t.Context(), in, "placed1:holds added2:held paid3:held") })
+
+		fixed.Store(true)
+		if out, err := in.Redrive(t.Context(), inbox.Order{By: "ada", Why: "fixed"}); err != nil || out.Done != 1 {
+			t.Fatalf("redrive: %+v, %v", out, err)
+		}
+		await.Success(t, "an empty inbox", func() error { return keptNotes(t.Context(), in, "") })
+		if got := <-handled + " " + <-handled + " " + <-handled; got != "placed1 added2 paid3" {
+			t.Errorf("handled %s", got)
+		}
 	})
 }
 
@@ -177,27 +177,6 @@ func TestFailedTickOfAScheduleHoldsItsKeyOnlyByName(t *testing.T) {
 			k.DeadLettered().Want(want)
 		})
 	}
-}
-
-func TestHigherVersionDoesNotPassTheLetterOfASaga(t *testing.T) {
-	t.Parallel()
-	synctest.Test(t, func(t *testing.T) {
-		k := bustest.New(t)
-		s := saga.Saga[int]{Name: "reader", Steps: []saga.Step[int]{
-			saga.Ignore[int, note](notes),
-			saga.Start(notes, versionedNote.PartitionKey, func(context.Context, *saga.Instance[int], versionedNote) error { return bus.Permanent(errNoStock) }),
-		}}
-		if err := s.Register(k.Bus(), k.Outbox()); err != nil {
-			t.Fatal(err)
-		}
-		k.Start()
-		k.Record(notes, notesOf("bad1 a2")...)
-		k.Settle()
-		if err := keptNotes(t.Context(), k.Inbox(), "bad1:holds a2:held"); err != nil {
-			t.Error(err)
-		}
-		k.DeadLettered().Want(1)
-	})
 }
 
 func TestDeadLetterOfTheWatchersGroupHoldsNothing(t *testing.T) {

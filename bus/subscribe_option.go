@@ -58,9 +58,9 @@ const (
 // WithOnDead sets what happens to the later events of a key after one of its events became a dead
 // letter. [HoldKey] needs [WithInbox], which then keeps the dead letters.
 //
-// By default a letter holds its key as with HoldKey, with two exceptions. The event of a schedule holds
-// nothing. Outside sagas, a higher aggregate version passes a letter, because it replaces it. The
-// default is [PassKey] without an inbox, with [WithAnyOrder], and if the letters go to another store.
+// By default a dead letter blocks its key as with HoldKey, unless it is the event of a schedule. A higher
+// aggregate version waits too, so use [PassKey] if each event contains the whole state of its key. The
+// default is PassKey without an inbox, with [WithAnyOrder], and if dead letters go to another store.
 //
 // All processes of a group must use the same setting.
 func WithOnDead(p OnDead) SharedOption {
@@ -69,14 +69,6 @@ func WithOnDead(p OnDead) SharedOption {
 			return fmt.Errorf("on dead is %d, want bus.PassKey or bus.HoldKey", p)
 		}
 		s.Holds, s.Passes = p == HoldKey, p == PassKey
-		return nil
-	}}
-}
-
-// AllVersions marks the subscriptions of a saga, in which no higher version passes a dead letter.
-func (internals) AllVersions() SubscribeOption {
-	return sharedOption{"saga", true, func(s *shared) error {
-		s.AllVersions = true
 		return nil
 	}}
 }

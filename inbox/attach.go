@@ -44,13 +44,13 @@ func (in *Inbox) Replay(cfg transport.SubscriberConfig) (transport.Subscriber, e
 	if in == nil {
 		return nil, fmt.Errorf("inbox: replay: %w", nilcheck.ErrInbox)
 	}
-	return in.replays.New(cfg, nil)
+	return in.replays.New(cfg)
 }
 
 // Attach connects a subscription of a bus to the inbox. It also returns the table in which the group
 // follows changes of broker.
 func (internals) Attach(in *Inbox, topic string, cfg transport.SubscriberConfig, t consume.Types) (consume.Attachment, *swap.Inbox, error) {
-	r, err := in.replays.New(cfg, t.Replacing)
+	r, err := in.replays.New(cfg)
 	if err != nil {
 		return consume.Attachment{}, nil, err
 	}

@@ -43,7 +43,7 @@ func (r *runner[S]) subscribe(d dialect.Dialect) {
 			around = bus.WithMiddleware(r.waitsOn(topic), withoutVersion)
 			handlers[topic] = append(handlers[topic], observing{bus.WithMiddleware(), topic.Name(), r.waiter})
 		}
-		bus.Subscribe(r.bus, topic, r.Name, append(handlers[topic], r.marked(topic, around), private.Of(r.bus).AllVersions())...)
+		bus.Subscribe(r.bus, topic, r.Name, append(handlers[topic], r.marked(topic, around))...)
 	}
 	if timed {
 		bus.Handle(r.bus, r.deadlines, r.Name, r.handleDeadline, watching{bus.WithMiddleware(r.waitsOn(r.deadlines)), r.waits, r.waiter})

@@ -83,7 +83,7 @@ func newService(
 	}
 	opts := []bus.SubscribeOption{bus.WithMiddleware(watch)}
 	if o.console != "" {
-		opts = append(opts, bus.WithMiddleware(i.consumer), bus.WithOnDead(bus.HoldKey)) // also higher versions wait, so that the console shows held events
+		opts = append(opts, bus.WithMiddleware(i.consumer), bus.WithOnDead(bus.HoldKey)) // so that the console shows held events
 	}
 	if php != nil {
 		opts = append(opts, bus.WithDecoder(seam.Read))

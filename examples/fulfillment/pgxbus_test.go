@@ -127,7 +127,7 @@ func queuingBus(broker *memory.Transport, box *outbox.Outbox, in *inbox.Inbox) (
 			return nil
 		}
 		return box.Record(ctx, pgxoutbox.Batch(q), contract.Fulfillment, contract.FulfillmentCompleted{OrderID: e.OrderID, Version: e.Version})
-	}))
+	}), bus.WithOnDead(bus.PassKey))
 	return b, nil
 }
 

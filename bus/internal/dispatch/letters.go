@@ -6,7 +6,6 @@ import (
 	"github.com/ThreeDotsLabs/watermill/message"
 
 	"github.com/seambus/seambus/event"
-	"github.com/seambus/seambus/internal/consume"
 	"github.com/seambus/seambus/internal/events/header"
 	"github.com/seambus/seambus/internal/events/metadata"
 	"github.com/seambus/seambus/middleware"
@@ -45,21 +44,4 @@ func (s *Subscription) HoldsKeys() bool {
 // because one failed night would stop all later ones. A message without a key never does.
 func (s *Subscription) holds(msg *message.Message, key string) bool {
 	return key != metadata.SharedKey && (s.Settings.Holds || s.HoldsKeys() && msg.Metadata[header.Schedule] == "")
-}
-
-// Replacing returns the function with which the inbox compares a dead letter and the events behind it.
-// It returns nil if a higher version does not replace a letter.
-func (s *Subscription) Replacing() consume.VersionOf {
-	if !s.HoldsKeys() || s.Settings.Holds || s.Settings.AllVersions {
-		return nil
-	}
-	decode := s.EnvelopeReader()
-	return func(msg *message.Message) (uint64, bool) {
-		event.Attach(msg, decode)
-		env, err := event.Of(msg)
-		if err != nil {
-			return 0, false
-		}
-		return env.Version, env.HasVersion
-	}
 }

@@ -76,8 +76,8 @@ func (r *replay) leave(err error, keys ...*key) {
 }
 
 // hasWork reports whether a key with this first event needs a step.
-func (r *replay) hasWork(head *inboxstore.Parked) bool {
-	return inboxstore.Replay.AllowedIn(inboxstore.State(head.State)) || head.Holds && r.versionOf != nil
+func hasWork(head *inboxstore.Parked) bool {
+	return inboxstore.Replay.AllowedIn(inboxstore.State(head.State))
 }
 
 // step replays the first event of a key. It reports whether to continue with the next one. If not, it
@@ -90,10 +90,8 @@ func (r *replay) step(lease inboxstore.Lease, first *inboxstore.Head, renew <-ch
 	switch {
 	case err != nil:
 		return false, err
-	case !found || !r.hasWork(&head):
+	case !found || !hasWork(&head):
 		return true, nil
-	case head.Holds && r.versionOf != nil:
-		return r.stepBehindLetter(lease, &head)
 	case head.Waiting.Alone():
 		return r.stepUnordered(lease, renew)
 	case head.Waiting != nil && head.Waiting.Due.Sub(head.Read) > dueWithin:

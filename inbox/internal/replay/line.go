@@ -110,20 +110,16 @@ func (r *replay) read(keys []*key) {
 	var ended []*key
 	for _, k := range keys {
 		head := heads[k.Key]
-		if head == nil || k.late || !r.hasWork(&head.Parked) {
+		if head == nil || k.late || !hasWork(&head.Parked) {
 			ended = append(ended, k)
 			continue
 		}
 		r.advance(1)
 		r.keys.Go(func() { r.run(k, head) })
 	}
-	end := r.Store.Lanes.EndReplay
-	if r.versionOf != nil {
-		end = r.Store.Lanes.GiveBack
-	}
 	if len(ended) > 0 {
 		r.keys.Go(func() { // it may wait for locks
-			r.leave(r.Transact(r.taking, func(tx *sql.Tx) error { return end(r.taking, tx, leasesOf(ended)...) }), ended...)
+			r.leave(r.Transact(r.taking, func(tx *sql.Tx) error { return r.Store.Lanes.EndReplay(r.taking, tx, leasesOf(ended)...) }), ended...)
 		})
 	}
 }

@@ -37,8 +37,6 @@ type Set struct {
 	cfg     Config
 	polling sync.Map // the keys are the replays whose loop runs
 	groups  sync.Map // the keys are the groups that have a replay
-	// The keys of replacing are the groups in which a higher version may pass a dead letter.
-	replacing sync.Map
 
 	mu    sync.Mutex
 	wakes map[chan struct{}]struct{}
@@ -55,29 +53,19 @@ func NewSet(cfg Config) *Set {
 	}
 }
 
-// New returns the replay of a group. It starts when Subscribe is called. If versionOf is not nil, higher
-// versions pass a dead letter.
-func (s *Set) New(cfg transport.SubscriberConfig, versionOf consume.VersionOf) (consume.Replay, error) {
+// New returns the replay of a group. It starts when Subscribe is called.
+func (s *Set) New(cfg transport.SubscriberConfig) (consume.Replay, error) {
 	cfg, err := cfg.Complete()
 	if err != nil {
 		return nil, fmt.Errorf("inbox: replay: %w", err)
 	}
 	s.groups.Store(cfg.Group, nil)
-	if versionOf != nil {
-		s.replacing.Store(cfg.Group, nil)
-	}
-	return &replay{Config: s.cfg, set: s, group: cfg.Group, versionOf: versionOf, slots: make(chan struct{}, cfg.Concurrency), line: line{slots: cfg.Concurrency}}, nil
+	return &replay{Config: s.cfg, set: s, group: cfg.Group, slots: make(chan struct{}, cfg.Concurrency), line: line{slots: cfg.Concurrency}}, nil
 }
 
 // Has reports whether New was called for a group.
 func (s *Set) Has(group string) bool {
 	_, found := s.groups.Load(group)
-	return found
-}
-
-// Replaces reports whether a replay of the group lets higher versions pass a dead letter.
-func (s *Set) Replaces(group string) bool {
-	_, found := s.replacing.Load(group)
 	return found
 }
 

@@ -131,16 +131,6 @@ func (s *Lanes) settle(ctx context.Context, tx *sql.Tx, lanes []Lane, ready ...*
 	})
 }
 
-// releaseEmpty is settle after a change that has left the order of the lanes as it was.
-func (s *Lanes) releaseEmpty(ctx context.Context, tx *sql.Tx, lanes []Lane) error {
-	return s.update(ctx, tx, lanes, func(f front) string {
-		if leased := f.replay && f.token != 0; f.Sequence == 0 && !leased {
-			return release
-		}
-		return ""
-	})
-}
-
 // LockHeld reports whether a lane is held. It locks the lane's row, so the answer stays true until
 // the transaction ends.
 func (s *Lanes) LockHeld(ctx context.Context, tx *sql.Tx, l Lane) (held bool, err error) {
@@ -394,17 +384,6 @@ func scanWithServer(row interface{ Scan(dest ...any) error }) (Parked, error) {
 // EndReplay gives leases back, and releases or holds their lanes. If a lane still has an event to replay,
 // it is due again at once. EndReplay does nothing for a lease that is lost.
 func (s *Lanes) EndReplay(ctx context.Context, tx *sql.Tx, leases ...Lease) error {
-	return s.end(ctx, tx, leases, hold)
-}
-
-// GiveBack is EndReplay for a caller that has not looked behind the lanes' dead letters. A lane with a
-// letter stays due, because a higher version may have been parked during the lease.
-func (s *Lanes) GiveBack(ctx context.Context, tx *sql.Tx, leases ...Lease) error {
-	return s.end(ctx, tx, leases, dueNow)
-}
-
-// end makes the change atLetter for a lane that begins with a dead letter.
-func (s *Lanes) end(ctx context.Context, tx *sql.Tx, leases []Lease, atLetter string) error {
 	lanes, tokens := tokensOf(leases)
 	where, args := s.among(lanesByKey, toWrite, each(lanes, Lane.key), lanes[0].Group, lanes[0].Topic)
 	if _, err := s.Exec(ctx, tx, updateLane+`touched = touched + 1`+where, args...); err != nil {
@@ -416,10 +395,8 @@ func (s *Lanes) end(ctx context.Context, tx *sql.Tx, leases []Lease, atLetter st
 			return ""
 		case f.Sequence == 0:
 			return release
-		case f.waits:
+		case f.waits, !Replay.AllowedIn(f.State):
 			return hold
-		case !Replay.AllowedIn(f.State):
-			return atLetter
 		}
 		return dueNow
 	})

@@ -124,13 +124,6 @@ type Record struct {
 	HasID bool
 }
 
-// isAside reports whether no event waits for p, before or after c. Such a change must not hold a lane that
-// [Lanes.Reconsider] has made due.
-func isAside(p *Parked, c Change) bool {
-	aside := State(p.State) == StateStale || State(p.State) == StateDiscarded
-	return aside && (c == Expire || c == DiscardStale || c == Erase)
-}
-
 // Change locks the event of p for c, and calls write with the event's record. write must ask the
 // table whether its change is allowed. Then Change derives the state of the lane from its events.
 // The transaction must have [Store.OwnLevel].
@@ -155,16 +148,7 @@ func (s *ParkedEvents) Change(ctx context.Context, tx *sql.Tx, p *Parked, c Chan
 	if err := write(r); err != nil {
 		return err
 	}
-	if isAside(p, c) {
-		return s.lanes.releaseEmpty(ctx, tx, lanes)
-	}
-	if err := s.lanes.settle(ctx, tx, lanes); err != nil {
-		return err
-	}
-	if c == GiveUpNow { // no replay has seen this letter
-		return s.lanes.Reconsider(ctx, tx, lanes[0])
-	}
-	return nil
+	return s.lanes.settle(ctx, tx, lanes)
 }
 
 // ChangeAll is [ParkedEvents.Change] for at most [MaxSet] listed events of one subscription. write reads their
@@ -179,9 +163,6 @@ func (s *ParkedEvents) ChangeAll(ctx context.Context, tx *sql.Tx, listed []*Park
 	}
 	if err := write(); err != nil {
 		return err
-	}
-	if !slices.ContainsFunc(listed, func(p *Parked) bool { return !isAside(p, c) }) {
-		return s.lanes.releaseEmpty(ctx, tx, lanes)
 	}
 	if !Replay.AllowedIn(c.To()) {
 		listed = nil

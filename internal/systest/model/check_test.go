@@ -48,8 +48,7 @@ func all(changes ...change) change {
 
 func applies(ids ...string) change  { return func(h *History) { h.applies(ids...) } }
 func is(id string, s Status) change { return func(h *History) { h.record(id, s) } }
-func byDefault(h *History)          { h.Groups[0].Passes = false }
-func holds(h *History)              { h.Groups[0].Passes, h.Groups[0].HoldsAll = false, true }
+func holds(h *History)              { h.Groups[0].Passes = false }
 func forgetsIDs(h *History)         { h.Groups[0].KeepsIDs, h.End.Records = 1, nil }
 
 func versions(a, b uint64) change {
@@ -185,7 +184,6 @@ var cases = []struct {
 	{InOrder, "held key went on", all(holds, deadA), all(discardedA, order(Discard))},
 
 	{WorkEnds, "events stay in transit", func(h *History) { h.End.Unacked = 1 }, nil},
-	{WorkEnds, "higher version waits behind a dead letter", all(byDefault, versions(1, 2), applies(), is("a", Dead), is("b", Waiting)), holds},
 	{WorkEnds, "waits without a dead letter", all(holds, applies(), is("b", Waiting)), is("a", Dead)},
 	{WorkEnds, "key held without a dead letter", all(holds, applies("a"), func(h *History) { h.End.HeldKeys = map[string]int{"g": 1} }), is("b", Dead)},
 	{NoHarm, "outage of the broker cost an attempt", func(h *History) { h.End.Retried = 1 }, nil},

@@ -85,9 +85,8 @@ type Repaired struct {
 // Group has the settings of a group. Each group handles all topics.
 type Group struct {
 	Name string
-	// By default later events of a key wait behind a dead letter, until a higher version replaces it.
-	// Passes is true if no event waits, and HoldsAll if higher versions wait too.
-	Passes, HoldsAll bool
+	// Passes is true if later events of a key do not wait behind a dead letter.
+	Passes bool
 	// Attempts is the number of failures after which an event is given up. DurableAttempts is true if
 	// an interrupted attempt may count too.
 	Attempts        int

@@ -37,18 +37,10 @@ func (c *checker) overtaking(s, o *story) string {
 		return ""
 	case s.applied() && !c.mayFollow(s, o):
 		return "applied out of order"
-	case !s.applied() && !s.group.Passes && s.is(Dead, Waiting) && !c.replaced(s) && (s.group.KeepsIDs == 0 || len(s.sent) < 2):
+	case !s.applied() && !s.group.Passes && s.is(Dead, Waiting) && (s.group.KeepsIDs == 0 || len(s.sent) < 2):
 		return "held key went on"
 	}
 	return ""
-}
-
-// replaced reports whether s was a dead letter whose hold a higher version has ended. That version has
-// then had its turn, so it no longer waits for its first attempt.
-func (c *checker) replaced(s *story) bool {
-	return !s.group.HoldsAll && s.wasDead() && c.keyHas(s, func(m *story) bool {
-		return m.Version > s.Version && s.Version != 0 && (!m.is(Waiting) || m.wasDead())
-	})
 }
 
 // snapshotBefore reports whether the change of s has taken effect before o, as part of a snapshot.
@@ -79,7 +71,7 @@ func (s *story) recordedBefore(o *story) bool { return s.Due == 0 && s.place < o
 // refused if the group knows by then that o is newer.
 func (c *checker) mayFollow(s, o *story) bool {
 	known := s.Version == 0 && s.Due == 0 && s.group.KeepsIDs == 0
-	return (s.group.Passes || c.replaced(s)) && slices.ContainsFunc(s.orders, func(r Order) bool {
+	return s.group.Passes && slices.ContainsFunc(s.orders, func(r Order) bool {
 		return r.Action == RedriveOutOfOrder || r.Action == Redrive && (!known || !slices.Contains(r.Applied, o.ID))
 	})
 }

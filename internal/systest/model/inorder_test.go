@@ -38,15 +38,14 @@ func TestNoEventMayWaitBehindARepair(t *testing.T) {
 	}
 }
 
-func TestByDefaultOnlyAHigherVersionPassesADeadLetter(t *testing.T) {
+func TestNoVersionPassesADeadLetter(t *testing.T) {
 	t.Parallel()
 	const passed = "held key went on"
 	checkCases(t, map[string]ruleCase{
-		"no versions":    {all(byDefault, deadA), passed},
-		"higher version": {all(byDefault, versions(1, 2), deadA), ""},
-		"equal version":  {all(byDefault, versions(2, 2), deadA), passed},
-		"only one":       {all(byDefault, versions(0, 2), deadA), passed},
-		"hold by name":   {all(holds, versions(1, 2), deadA), passed},
+		"no versions":    {all(holds, deadA), passed},
+		"higher version": {all(holds, versions(1, 2), deadA), passed},
+		"equal version":  {all(holds, versions(2, 2), deadA), passed},
+		"on_dead: pass":  {all(versions(1, 2), deadA), ""},
 	})
 }
 

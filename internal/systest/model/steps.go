@@ -179,7 +179,7 @@ func (s *story) hasResult(t *Try) (has bool) {
 func (c *checker) holds(o, s *story, from, to Time) bool {
 	g := s.group
 	failed := slices.ContainsFunc(o.tries, func(t Try) bool { return t.Result != Fine && t.At < from })
-	if g.Passes || c.replaced(o) || !o.before(s) || !failed || !o.wasDead() {
+	if g.Passes || !o.before(s) || !failed || !o.wasDead() {
 		return false
 	}
 	applied := o.applied() && c.End.Effects[o.effects[0]].At < to

@@ -28,9 +28,6 @@ func (c *checker) workEnds() {
 		if s.is(Waiting) && !held[s.key()] {
 			c.blame(s, WorkEnds, "waits without a dead letter")
 		}
-		if s.is(Waiting) && held[s.key()] && c.mustPass(s) {
-			c.blame(s, WorkEnds, "higher version waits behind a dead letter")
-		}
 		if s.unswept() {
 			c.blame(s, WorkEnds, "retention of the inbox not carried out")
 		}
@@ -40,16 +37,6 @@ func (c *checker) workEnds() {
 			c.reportf(WorkEnds, "key held without a dead letter", "%s holds %d keys, %d have a letter", g.Name, n, heldKeys[g.Name])
 		}
 	}
-}
-
-// mustPass reports whether s replaces all dead letters of its key, and waits behind no event that lacks a
-// version. The group may not know the version of an unreadable event.
-func (c *checker) mustPass(s *story) bool {
-	stops := func(o *story) bool {
-		unversioned := o.Version == 0 || o.Due != 0 || o.results(Unreadable) > 0
-		return o.is(Dead, Waiting) && unversioned || o.is(Dead) && o.Version >= s.Version
-	}
-	return !s.group.HoldsAll && s.results(Unreadable) == 0 && !c.keyHas(s, stops)
 }
 
 func (s *story) unswept() bool {

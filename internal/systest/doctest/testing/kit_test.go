@@ -198,7 +198,7 @@ func TestDeclinedCardGoesToTheDeadLetters(t *testing.T) {
 		k.Record(Orders, OrderPlaced{OrderID: 7, Version: 1}, OrderPlaced{OrderID: 7, Version: 1})
 		k.Settle()
 		k.Retried().Want(0)
-		k.Skipped().Want(1) // the second event has no higher version, so it waits
+		k.Skipped().Want(1) // the second event waits behind the dead letter
 		for _, letter := range k.DeadLettered().Key("7").Want(1).All() {
 			if letter.Err.Error() != "card declined" || letter.Attempt != 1 {
 				t.Error(letter)
