@@ -10,7 +10,7 @@ import (
 const (
 	root = "../../.."
 	// release is the commit of the last release.
-	release = "8da662ad"
+	release = "9915877f"
 )
 
 // buildRelease builds the program in a directory of testdata with the release's source.
@@ -28,8 +28,6 @@ func build(t *testing.T, dir, directory string) string {
 	cmd := exec.CommandContext(t.Context(), "go", "-C", dir, "build", "-buildvcs=false", "-ldflags=-s -w", "-o", program, source)
 	if dir != "." {
 		cmd.Env = append(os.Environ(), "GOWORK=off") // a workspace would replace the release with this version
-	} else if current := filepath.Join(filepath.Dir(source), "current.go"); isFile(current) {
-		cmd.Args = append(cmd.Args, current) // it uses names that the release lacks
 	}
 	if text, err := cmd.CombinedOutput(); err != nil {
 		t.Fatalf("%v: %v\n%s", cmd, err, text)

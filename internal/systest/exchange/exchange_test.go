@@ -69,7 +69,7 @@ func exchange(t *testing.T, old, transport string) {
 	topic := "exchange-" + strconv.FormatUint(rand.Uint64(), 36)
 	file := func(group string) string {
 		path := filepath.Join(t.TempDir(), group+".yaml")
-		text := fmt.Sprintf("version: 1\ntransport: %s\nsubscriptions:\n  %s/%s: {}\n", transport, topic, group)
+		text := fmt.Sprintf("version: 1\ntransport: %s\ninbox: none\nsubscriptions:\n  %s/%s: {}\n", transport, topic, group)
 		if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}
@@ -126,7 +126,7 @@ func exchange(t *testing.T, old, transport string) {
 // open runs a bus of this version until end is called.
 func open(t *testing.T, ctx context.Context, file string, register func(*bus.Bus)) (b *bus.Bus, end func()) {
 	t.Helper()
-	cfg, err := config.Load(file, config.WithDrivers(kafka.Driver, sqs.Driver), config.WithSet(config.Set{"inbox=none"}))
+	cfg, err := config.Load(file, config.WithDrivers(kafka.Driver, sqs.Driver))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -43,13 +43,10 @@ var orders = event.NewTopic("orders", placed{})
 
 const insertArrival = `INSERT INTO arrivals (receiver, name, recorded, delay) VALUES ($1, $2, $3, $4)`
 
-// open opens the pool. In a build of this version, current.go replaces it.
-var open = sql.Open
-
 func main() {
 	check(flag.CommandLine.Parse(os.Args[3:]))
 	ctx, stop := context.WithCancel(context.Background())
-	db, err := open(os.Args[1], os.Args[2])
+	db, err := sql.Open(os.Args[1], os.Args[2])
 	check(err)
 	db.SetMaxOpenConns(12)
 	db.SetMaxIdleConns(12)

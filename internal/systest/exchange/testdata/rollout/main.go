@@ -51,8 +51,12 @@ var (
 	signals = event.NewTopic("signals", signal{})
 )
 
-// open opens the pool. In a build of this version, current.go replaces it.
-var open = sql.Open
+func open(driver, dsn string) (*sql.DB, error) {
+	if driver == "mysql" {
+		return outbox.OpenMySQL(dsn)
+	}
+	return sql.Open(driver, dsn)
+}
 
 func main() {
 	const poll = 50 * time.Millisecond

@@ -1,0 +1,538 @@
+CREATE TABLE seambus_inbox (
+    seq           INTEGER PRIMARY KEY,
+    grp           TEXT    NOT NULL,
+    source        TEXT    NOT NULL,
+    event_id      TEXT    NOT NULL,
+    topic         TEXT    NOT NULL,
+    partition_key TEXT    NOT NULL,
+    handled_at    INTEGER NOT NULL,
+    stale         INTEGER NOT NULL DEFAULT 0,
+    UNIQUE (grp, source, event_id)
+) STRICT;
+CREATE TABLE seambus_versions (
+    grp           TEXT NOT NULL,
+    topic         TEXT NOT NULL,
+    partition_key TEXT NOT NULL,
+    version       ANY  NOT NULL,
+    PRIMARY KEY (grp, topic, partition_key)
+) STRICT, WITHOUT ROWID;
+CREATE TABLE seambus_attempts (
+    grp        TEXT    NOT NULL,
+    source     TEXT    NOT NULL,
+    event_id   TEXT    NOT NULL,
+    attempts   INTEGER NOT NULL,
+    history    TEXT    NOT NULL DEFAULT '[]', -- of failures, JSON
+    began_at   INTEGER NOT NULL,
+    updated_at INTEGER NOT NULL,
+    PRIMARY KEY (grp, source, event_id)
+) STRICT, WITHOUT ROWID;
+CREATE TABLE seambus_parked (
+    seq           INTEGER PRIMARY KEY AUTOINCREMENT,
+    grp           TEXT    NOT NULL,
+    topic         TEXT    NOT NULL,
+    partition_key TEXT    NOT NULL,
+    source        TEXT    NOT NULL,
+    event_id      TEXT    NOT NULL,
+    event_type    TEXT    NOT NULL,
+    handler       TEXT    NOT NULL,
+    message_uuid  TEXT    NOT NULL,
+    metadata      TEXT    NOT NULL,
+    payload       BLOB    NOT NULL,
+    state         TEXT    NOT NULL,
+    holds         INTEGER NOT NULL DEFAULT 0,
+    attempts      INTEGER NOT NULL,
+    class         TEXT    NOT NULL,
+    reason        TEXT    NOT NULL,
+    history       TEXT    NOT NULL DEFAULT '[]', -- of failed attempts, JSON
+    first_attempt INTEGER NOT NULL DEFAULT 0,
+    parked_at     INTEGER NOT NULL,
+    revision      INTEGER NOT NULL DEFAULT 0,
+    UNIQUE (grp, source, event_id)
+) STRICT;
+CREATE INDEX seambus_parked_key ON seambus_parked (grp, topic, partition_key, seq);
+CREATE TABLE seambus_held (
+    grp           TEXT    NOT NULL,
+    topic         TEXT    NOT NULL,
+    partition_key TEXT    NOT NULL,
+    state         TEXT    NOT NULL,
+    not_before    INTEGER NOT NULL DEFAULT 0,
+    since         INTEGER NOT NULL,
+    touched       INTEGER NOT NULL DEFAULT 0,
+    PRIMARY KEY (grp, topic, partition_key)
+) STRICT, WITHOUT ROWID;
+CREATE INDEX seambus_held_due ON seambus_held (grp, topic, not_before) WHERE state = 'replay';
+CREATE TABLE seambus_audit (
+    seq           INTEGER PRIMARY KEY AUTOINCREMENT,
+    at            INTEGER NOT NULL,
+    who           TEXT    NOT NULL,
+    why           TEXT    NOT NULL,
+    action        TEXT    NOT NULL,
+    grp           TEXT    NOT NULL,
+    topic         TEXT    NOT NULL,
+    partition_key TEXT    NOT NULL,
+    source        TEXT    NOT NULL,
+    event_id      TEXT    NOT NULL
+) STRICT;
+DROP INDEX seambus_parked_key;
+CREATE INDEX seambus_parked_key ON seambus_parked (partition_key, grp, topic, seq);
+CREATE INDEX seambus_parked_id ON seambus_parked (event_id);
+CREATE INDEX seambus_parked_state ON seambus_parked (state, seq);
+CREATE INDEX seambus_parked_class ON seambus_parked (class, seq);
+CREATE INDEX seambus_parked_type ON seambus_parked (event_type, seq);
+CREATE INDEX seambus_parked_group ON seambus_parked (grp, seq);
+CREATE INDEX seambus_parked_topic ON seambus_parked (topic, seq);
+CREATE INDEX seambus_parked_time ON seambus_parked (parked_at, seq);
+CREATE INDEX seambus_parked_since ON seambus_parked (state, parked_at, seq);
+CREATE INDEX seambus_parked_backlog ON seambus_parked (state, class, parked_at, seq);
+ALTER TABLE seambus_inbox ADD COLUMN place INTEGER NOT NULL DEFAULT 0;
+ALTER TABLE seambus_parked ADD COLUMN after_handled INTEGER;
+ALTER TABLE seambus_inbox RENAME TO seambus_inbox_before;
+CREATE TABLE seambus_inbox (
+    seq           INTEGER PRIMARY KEY,
+    grp           TEXT    NOT NULL,
+    source        TEXT    NOT NULL,
+    event_id      TEXT    NOT NULL,
+    topic         TEXT    NOT NULL,
+    partition_key TEXT    NOT NULL,
+    handled_at    INTEGER NOT NULL,
+    stale         INTEGER NOT NULL DEFAULT 0,
+    place         INTEGER NOT NULL DEFAULT 0,
+    UNIQUE (grp, source, event_id, topic)
+) STRICT;
+INSERT INTO seambus_inbox (seq, grp, source, event_id, topic, partition_key, handled_at, stale, place)
+SELECT seq, grp, source, event_id, topic, partition_key, handled_at, stale, place FROM seambus_inbox_before ORDER BY seq;
+DROP TABLE seambus_inbox_before;
+ALTER TABLE seambus_parked ADD COLUMN cause TEXT;
+CREATE INDEX seambus_parked_cause ON seambus_parked (cause, seq, state);
+ALTER TABLE seambus_audit ADD COLUMN detail TEXT NOT NULL DEFAULT '';
+CREATE INDEX seambus_audit_event ON seambus_audit (event_id, seq);
+CREATE TABLE seambus_notes (
+	cause TEXT    NOT NULL PRIMARY KEY,
+	who   TEXT    NOT NULL,
+	note  TEXT    NOT NULL,
+	link  TEXT    NOT NULL,
+	at    INTEGER NOT NULL
+) STRICT, WITHOUT ROWID;
+CREATE TABLE seambus_pauses (
+	grp   TEXT    NOT NULL,
+	topic TEXT    NOT NULL,
+	who   TEXT    NOT NULL,
+	why   TEXT    NOT NULL,
+	at    INTEGER NOT NULL,
+	PRIMARY KEY (grp, topic)
+) STRICT, WITHOUT ROWID;
+ALTER TABLE seambus_held ADD COLUMN up_to INTEGER NOT NULL DEFAULT 0;
+CREATE TABLE seambus_backfills (
+	grp         TEXT    NOT NULL,
+	topic       TEXT    NOT NULL,
+	first_seq   INTEGER NOT NULL,
+	next_seq    INTEGER NOT NULL,
+	position    TEXT    NOT NULL DEFAULT '',
+	events      INTEGER NOT NULL DEFAULT 0,
+	began_at    INTEGER NOT NULL,
+	finished_at INTEGER NOT NULL DEFAULT 0,
+	PRIMARY KEY (grp, topic)
+) STRICT, WITHOUT ROWID;
+CREATE INDEX seambus_parked_groups ON seambus_parked (grp, state, class, parked_at);
+CREATE TABLE seambus_retentions (
+	grp             TEXT    NOT NULL,
+	topic           TEXT    NOT NULL,
+	ids             INTEGER NOT NULL,
+	dead            INTEGER NOT NULL,
+	discarded       INTEGER NOT NULL,
+	expire_versions INTEGER NOT NULL,
+	swept_seq       INTEGER NOT NULL DEFAULT 0,
+	swept_at        INTEGER NOT NULL DEFAULT 0,
+	began_at        INTEGER NOT NULL DEFAULT 0,
+	kept_from       INTEGER NOT NULL DEFAULT 0,
+	types           TEXT,
+	PRIMARY KEY (grp, topic)
+) STRICT, WITHOUT ROWID;
+CREATE TABLE seambus_past_keys (
+	grp           TEXT    NOT NULL,
+	topic         TEXT    NOT NULL,
+	partition_key TEXT    NOT NULL,
+	source        TEXT    NOT NULL,
+	stale_before  INTEGER NOT NULL,
+	version       ANY,
+	PRIMARY KEY (grp, topic, partition_key, source)
+) STRICT, WITHOUT ROWID;
+CREATE TABLE seambus_rates (
+	grp      TEXT    NOT NULL,
+	revision INTEGER NOT NULL,
+	shares   TEXT    NOT NULL,
+	PRIMARY KEY (grp)
+) STRICT, WITHOUT ROWID;
+ALTER TABLE seambus_parked ADD COLUMN stale_version TEXT NOT NULL DEFAULT '';
+ALTER TABLE seambus_retentions ADD COLUMN stale INTEGER NOT NULL DEFAULT 2592000000000000;
+ALTER TABLE seambus_parked ADD COLUMN waiting TEXT;
+CREATE TABLE seambus_members (
+	grp        TEXT    NOT NULL,
+	topic      TEXT    NOT NULL,
+	member_id  TEXT    NOT NULL,
+	expires_at INTEGER NOT NULL,
+	behind     INTEGER NOT NULL,
+	oldest     INTEGER NOT NULL,
+	PRIMARY KEY (grp, topic, member_id)
+) STRICT, WITHOUT ROWID;
+CREATE TABLE seambus_sagas (
+	id         TEXT    NOT NULL,
+	saga       TEXT    NOT NULL,
+	status     TEXT    NOT NULL,
+	state      TEXT    NOT NULL,
+	details    TEXT    NOT NULL,
+	created_at INTEGER NOT NULL,
+	updated_at INTEGER NOT NULL,
+	due_at     INTEGER NOT NULL,
+	PRIMARY KEY (id, saga)
+) STRICT;
+CREATE INDEX seambus_sagas_due ON seambus_sagas (status, due_at);
+ALTER TABLE seambus_backfills ADD COLUMN earlier_seq INTEGER NOT NULL DEFAULT 0;
+CREATE TABLE seambus_routes (
+	grp      TEXT NOT NULL,
+	topic    TEXT NOT NULL,
+	revision INTEGER NOT NULL,
+	progress TEXT NOT NULL,
+	PRIMARY KEY (grp, topic)
+) STRICT, WITHOUT ROWID;
+ALTER TABLE seambus_inbox ADD COLUMN checksum INTEGER NOT NULL DEFAULT 0;
+CREATE TABLE seambus_handlers (
+	grp      TEXT NOT NULL,
+	topic    TEXT NOT NULL,
+	handler  TEXT NOT NULL,
+	last_seq INTEGER NOT NULL,
+	began_at INTEGER NOT NULL,
+	PRIMARY KEY (grp, topic)
+) STRICT, WITHOUT ROWID;
+ALTER TABLE seambus_inbox ADD COLUMN returned BLOB;
+CREATE INDEX seambus_inbox_key ON seambus_inbox (partition_key);
+CREATE INDEX seambus_parked_lists ON seambus_parked (grp, topic, state, seq) WHERE length(grp) >= 0;
+CREATE INDEX seambus_audit_key ON seambus_audit (partition_key, seq);
+CREATE TABLE seambus_outbox (
+	seq               INTEGER PRIMARY KEY,
+	event_id          TEXT    NOT NULL UNIQUE,
+	source            TEXT    NOT NULL DEFAULT '',
+	topic             TEXT    NOT NULL,
+	type              TEXT    NOT NULL,
+	schema_version    TEXT    NOT NULL DEFAULT '',
+	content_type      TEXT    NOT NULL DEFAULT 'application/json',
+	partition_key     TEXT    NOT NULL DEFAULT '',
+	aggregate_version TEXT,
+	payload           ANY     NOT NULL DEFAULT x'',
+	metadata          TEXT    NOT NULL DEFAULT '',
+	created_at        INTEGER NOT NULL DEFAULT 0,
+	available_at      INTEGER NOT NULL DEFAULT 0,
+	last_attempt_at   INTEGER,
+	published_at      INTEGER,
+	replayed_at       INTEGER,
+	attempts          INTEGER NOT NULL DEFAULT 0,
+	error_class       TEXT    NOT NULL DEFAULT '',
+	last_error        TEXT    NOT NULL DEFAULT '',
+	generation        INTEGER NOT NULL DEFAULT 0,
+	shard             INTEGER NOT NULL DEFAULT -1,
+	state             INTEGER NOT NULL DEFAULT 0,
+	CONSTRAINT seambus_outbox_values CHECK (seq > 0 AND shard BETWEEN -1 AND 1023 AND state BETWEEN 0 AND 4 AND generation >= 0
+		AND attempts BETWEEN 0 AND 1000000000 AND created_at BETWEEN 0 AND 253402300799999999)
+) STRICT;
+CREATE INDEX seambus_outbox_head ON seambus_outbox (seq, shard) WHERE state = 0;
+CREATE INDEX seambus_outbox_blocked ON seambus_outbox (topic, partition_key, seq, state, shard, available_at, created_at, replayed_at)
+	WHERE state IN (1, 2);
+CREATE TABLE seambus_outbox_leases (
+	range_id   INTEGER PRIMARY KEY,
+	owner      TEXT    NOT NULL DEFAULT '',
+	token      INTEGER NOT NULL DEFAULT 0,
+	expires_at INTEGER NOT NULL DEFAULT 0
+);
+INSERT INTO seambus_outbox_leases (range_id) VALUES (0), (1), (2), (3), (4), (5), (6), (7), (8), (9), (10), (11), (12), (13), (14), (15);
+CREATE TABLE seambus_outbox_relays (
+	owner      TEXT PRIMARY KEY,
+	expires_at INTEGER NOT NULL
+) WITHOUT ROWID;
+CREATE TABLE seambus_outbox_locks (
+	name    TEXT    PRIMARY KEY,
+	changes INTEGER NOT NULL DEFAULT 0
+) WITHOUT ROWID;
+INSERT INTO seambus_outbox_locks (name) VALUES ('operator');
+CREATE TABLE seambus_outbox_audit (
+	seq      INTEGER PRIMARY KEY AUTOINCREMENT,
+	at       INTEGER NOT NULL,
+	who      TEXT    NOT NULL,
+	why      TEXT    NOT NULL,
+	action   TEXT    NOT NULL,
+	chosen   TEXT    NOT NULL,
+	event_id TEXT    NOT NULL,
+	rows_changed INTEGER NOT NULL
+) STRICT;
+ALTER TABLE seambus_outbox_leases ADD COLUMN ttl INTEGER NOT NULL DEFAULT 0;
+ALTER TABLE seambus_outbox_relays ADD COLUMN ttl INTEGER NOT NULL DEFAULT 0;
+DROP INDEX seambus_outbox_head;
+DROP INDEX seambus_outbox_blocked;
+ALTER TABLE seambus_outbox RENAME TO seambus_outbox_before;
+CREATE TABLE seambus_outbox (
+	seq               INTEGER PRIMARY KEY,
+	event_id          TEXT    NOT NULL,
+	source            TEXT    NOT NULL DEFAULT '',
+	topic             TEXT    NOT NULL,
+	type              TEXT    NOT NULL,
+	schema_version    TEXT    NOT NULL DEFAULT '',
+	content_type      TEXT    NOT NULL DEFAULT 'application/json',
+	partition_key     TEXT    NOT NULL DEFAULT '',
+	aggregate_version TEXT,
+	payload           ANY     NOT NULL DEFAULT x'',
+	metadata          TEXT    NOT NULL DEFAULT '',
+	created_at        INTEGER NOT NULL DEFAULT 0,
+	available_at      INTEGER NOT NULL DEFAULT 0,
+	last_attempt_at   INTEGER,
+	published_at      INTEGER,
+	replayed_at       INTEGER,
+	attempts          INTEGER NOT NULL DEFAULT 0,
+	error_class       TEXT    NOT NULL DEFAULT '',
+	last_error        TEXT    NOT NULL DEFAULT '',
+	generation        INTEGER NOT NULL DEFAULT 0,
+	shard             INTEGER NOT NULL DEFAULT -1,
+	state             INTEGER NOT NULL DEFAULT 0,
+	UNIQUE (event_id, topic),
+	CONSTRAINT seambus_outbox_values CHECK (seq > 0 AND shard BETWEEN -1 AND 1023 AND state BETWEEN 0 AND 4 AND generation >= 0
+		AND attempts BETWEEN 0 AND 1000000000 AND created_at BETWEEN 0 AND 253402300799999999)
+) STRICT;
+INSERT INTO seambus_outbox (seq, event_id, source, topic, type, schema_version, content_type, partition_key, aggregate_version, payload, metadata, created_at,
+	available_at, last_attempt_at, published_at, replayed_at, attempts, error_class, last_error, generation, shard, state)
+SELECT seq, event_id, source, topic, type, schema_version, content_type, partition_key, aggregate_version, payload, metadata, created_at,
+	available_at, last_attempt_at, published_at, replayed_at, attempts, error_class, last_error, generation, shard, state
+FROM seambus_outbox_before ORDER BY seq;
+DROP TABLE seambus_outbox_before;
+CREATE INDEX seambus_outbox_head ON seambus_outbox (seq, shard) WHERE state = 0;
+CREATE INDEX seambus_outbox_blocked ON seambus_outbox (topic, partition_key, seq, state, shard, available_at, created_at, replayed_at)
+	WHERE state IN (1, 2);
+CREATE TABLE seambus_outbox_scheduled (
+	seq               INTEGER PRIMARY KEY,
+	event_id          TEXT    NOT NULL,
+	source            TEXT    NOT NULL DEFAULT '',
+	topic             TEXT    NOT NULL,
+	type              TEXT    NOT NULL,
+	schema_version    TEXT    NOT NULL DEFAULT '',
+	content_type      TEXT    NOT NULL DEFAULT 'application/json',
+	partition_key     TEXT    NOT NULL DEFAULT '',
+	aggregate_version TEXT,
+	payload           ANY     NOT NULL DEFAULT x'',
+	metadata          TEXT    NOT NULL DEFAULT '',
+	created_at        INTEGER NOT NULL DEFAULT 0,
+	shard             INTEGER NOT NULL DEFAULT -1,
+	due_at            INTEGER NOT NULL,
+	UNIQUE (event_id, topic)
+) STRICT;
+CREATE INDEX seambus_outbox_scheduled_due ON seambus_outbox_scheduled (due_at, seq);
+CREATE INDEX seambus_outbox_scheduled_key ON seambus_outbox_scheduled (topic, partition_key);
+CREATE INDEX seambus_outbox_audit_event ON seambus_outbox_audit (event_id, seq);
+CREATE TABLE seambus_outbox_retentions (
+	source     TEXT    NOT NULL,
+	retention  INTEGER NOT NULL,
+	runs_until INTEGER NOT NULL,
+	PRIMARY KEY (source, retention)
+) STRICT, WITHOUT ROWID;
+CREATE TRIGGER IF NOT EXISTS seambus_outbox_time AFTER INSERT ON seambus_outbox WHEN NEW.created_at = 0
+BEGIN UPDATE seambus_outbox SET created_at = CAST((julianday('now') - 2440587.5) * 86400000000 AS INTEGER) WHERE seq = NEW.seq; END;
+CREATE TABLE seambus_outbox_routes (
+	topic TEXT NOT NULL,
+	token INTEGER NOT NULL,
+	plan  TEXT NOT NULL,
+	PRIMARY KEY (topic)
+) STRICT, WITHOUT ROWID;
+CREATE INDEX seambus_outbox_key ON seambus_outbox (partition_key) WHERE state >= 3 AND partition_key <> '';
+CREATE INDEX seambus_outbox_topic ON seambus_outbox (state, topic, published_at) WHERE state >= 3;
+CREATE TABLE seambus_log (
+    topic         TEXT    NOT NULL,
+    part          INTEGER NOT NULL,
+    position      INTEGER NOT NULL,
+    message_uuid  TEXT    NOT NULL,
+    partition_key TEXT    NOT NULL,
+    metadata      TEXT    NOT NULL,
+    payload       BLOB    NOT NULL,
+    published_at  INTEGER NOT NULL,
+    PRIMARY KEY (topic, part, position)
+) STRICT, WITHOUT ROWID;
+CREATE TABLE seambus_log_partitions (
+    topic TEXT    NOT NULL,
+    part  INTEGER NOT NULL,
+    next  INTEGER NOT NULL DEFAULT 0,
+    PRIMARY KEY (topic, part)
+) STRICT, WITHOUT ROWID;
+CREATE TABLE seambus_log_groups (
+    topic   TEXT    NOT NULL,
+    grp     TEXT    NOT NULL,
+    changes INTEGER NOT NULL DEFAULT 0,
+    seen_at INTEGER NOT NULL,
+    PRIMARY KEY (topic, grp)
+) STRICT, WITHOUT ROWID;
+CREATE TABLE seambus_log_positions (
+    topic    TEXT    NOT NULL,
+    grp      TEXT    NOT NULL,
+    part     INTEGER NOT NULL,
+    position INTEGER NOT NULL,
+    owner    TEXT    NOT NULL DEFAULT '',
+    token    INTEGER NOT NULL DEFAULT 0,
+    PRIMARY KEY (topic, grp, part)
+) STRICT, WITHOUT ROWID;
+CREATE TABLE seambus_log_members (
+    topic      TEXT    NOT NULL,
+    grp        TEXT    NOT NULL,
+    member     TEXT    NOT NULL,
+    expires_at INTEGER NOT NULL,
+    PRIMARY KEY (topic, grp, member)
+) STRICT, WITHOUT ROWID;
+ALTER TABLE seambus_log_groups ADD COLUMN retention INTEGER;
+CREATE TABLE seambus_migrations (set_name VARCHAR(64) NOT NULL, version INTEGER NOT NULL, name VARCHAR(255) NOT NULL,
+	applied_at INTEGER NOT NULL, PRIMARY KEY (set_name, version));
+DELETE FROM seambus_migrations;
+INSERT INTO seambus_migrations (set_name, version, name, applied_at) VALUES ('inbox', 1, '0001_init', 1799427616837807);
+INSERT INTO seambus_migrations (set_name, version, name, applied_at) VALUES ('inbox', 2, '0002_lists', 1799427616838454);
+INSERT INTO seambus_migrations (set_name, version, name, applied_at) VALUES ('inbox', 3, '0003_order', 1799427616861039);
+INSERT INTO seambus_migrations (set_name, version, name, applied_at) VALUES ('inbox', 4, '0004_topics', 1799427616863201);
+INSERT INTO seambus_migrations (set_name, version, name, applied_at) VALUES ('inbox', 5, '0005_causes', 1799427616889042);
+INSERT INTO seambus_migrations (set_name, version, name, applied_at) VALUES ('inbox', 6, '0006_notes', 1799427616889200);
+INSERT INTO seambus_migrations (set_name, version, name, applied_at) VALUES ('inbox', 7, '0007_pauses', 1799427616889355);
+INSERT INTO seambus_migrations (set_name, version, name, applied_at) VALUES ('inbox', 8, '0008_backfills', 1799427616890105);
+INSERT INTO seambus_migrations (set_name, version, name, applied_at) VALUES ('inbox', 9, '0009_groups', 1799427616890222);
+INSERT INTO seambus_migrations (set_name, version, name, applied_at) VALUES ('inbox', 10, '0010_retentions', 1799427616890436);
+INSERT INTO seambus_migrations (set_name, version, name, applied_at) VALUES ('inbox', 11, '0011_rates', 1799427616890550);
+INSERT INTO seambus_migrations (set_name, version, name, applied_at) VALUES ('inbox', 12, '0012_stale', 1799427616902423);
+INSERT INTO seambus_migrations (set_name, version, name, applied_at) VALUES ('inbox', 13, '0013_waiting', 1799427616903189);
+INSERT INTO seambus_migrations (set_name, version, name, applied_at) VALUES ('inbox', 14, '0014_members', 1799427616914001);
+INSERT INTO seambus_migrations (set_name, version, name, applied_at) VALUES ('inbox', 15, '0015_sagas', 1799427616922015);
+INSERT INTO seambus_migrations (set_name, version, name, applied_at) VALUES ('inbox', 16, '0016_repairs', 1799427616923174);
+INSERT INTO seambus_migrations (set_name, version, name, applied_at) VALUES ('inbox', 17, '0017_routes', 1799427616934080);
+INSERT INTO seambus_migrations (set_name, version, name, applied_at) VALUES ('inbox', 18, '0018_checksums', 1799427616942898);
+INSERT INTO seambus_migrations (set_name, version, name, applied_at) VALUES ('inbox', 19, '0019_routers', 1799427616954230);
+INSERT INTO seambus_migrations (set_name, version, name, applied_at) VALUES ('inbox', 20, '0020_keys', 1799427616954676);
+INSERT INTO seambus_migrations (set_name, version, name, applied_at) VALUES ('inbox', 21, '0021_searches', 1799427616954974);
+INSERT INTO seambus_migrations (set_name, version, name, applied_at) VALUES ('log', 1, '0001_init', 1799427616800389);
+INSERT INTO seambus_migrations (set_name, version, name, applied_at) VALUES ('log', 2, '0002_retention', 1799427616800895);
+INSERT INTO seambus_migrations (set_name, version, name, applied_at) VALUES ('outbox', 1, '0001_init', 1799427616812806);
+INSERT INTO seambus_migrations (set_name, version, name, applied_at) VALUES ('outbox', 2, '0002_lease_length', 1799427616818664);
+INSERT INTO seambus_migrations (set_name, version, name, applied_at) VALUES ('outbox', 3, '0003_breaking_topics', 1799427616827514);
+INSERT INTO seambus_migrations (set_name, version, name, applied_at) VALUES ('outbox', 4, '0004_scheduled', 1799427616827881);
+INSERT INTO seambus_migrations (set_name, version, name, applied_at) VALUES ('outbox', 5, '0005_audit', 1799427616827997);
+INSERT INTO seambus_migrations (set_name, version, name, applied_at) VALUES ('outbox', 6, '0006_retentions', 1799427616828184);
+INSERT INTO seambus_migrations (set_name, version, name, applied_at) VALUES ('outbox', 7, '0007_routes', 1799427616828300);
+INSERT INTO seambus_migrations (set_name, version, name, applied_at) VALUES ('outbox', 8, '0008_searches', 1799427616828458);
+DELETE FROM seambus_inbox;
+INSERT INTO seambus_inbox (seq, grp, source, event_id, topic, partition_key, handled_at, stale, place, checksum, returned) VALUES (1, 'search', 'orders', 'past-1', 'orders', 'past', 1799427617300779, 0, 10000002, 8088923055, NULL);
+INSERT INTO seambus_inbox (seq, grp, source, event_id, topic, partition_key, handled_at, stale, place, checksum, returned) VALUES (2, 'search', 'orders', 'past-2', 'orders', 'past', 1799427617502603, 0, 10000003, 7898170166, NULL);
+INSERT INTO seambus_inbox (seq, grp, source, event_id, topic, partition_key, handled_at, stale, place, checksum, returned) VALUES (3, 'mail', 'orders', 'a-1', 'orders', 'a', 1799427618585391, 0, 0, 6821584256, NULL);
+INSERT INTO seambus_inbox (seq, grp, source, event_id, topic, partition_key, handled_at, stale, place, checksum, returned) VALUES (4, 'mail', 'orders', 'a-2', 'orders', 'a', 1799427618585987, 0, 0, 7021180185, NULL);
+INSERT INTO seambus_inbox (seq, grp, source, event_id, topic, partition_key, handled_at, stale, place, checksum, returned) VALUES (5, 'mail', 'orders', 'past-5', 'orders', 'past', 1799427618586256, 0, 0, 7191743091, NULL);
+INSERT INTO seambus_inbox (seq, grp, source, event_id, topic, partition_key, handled_at, stale, place, checksum, returned) VALUES (6, 'mail', 'orders', 'b-1', 'orders', 'b', 1799427618599781, 0, 0, 6697652649, NULL);
+DELETE FROM seambus_versions;
+INSERT INTO seambus_versions (grp, topic, partition_key, version) VALUES ('mail', 'orders', 'a', 2);
+INSERT INTO seambus_versions (grp, topic, partition_key, version) VALUES ('mail', 'orders', 'b', 1);
+INSERT INTO seambus_versions (grp, topic, partition_key, version) VALUES ('mail', 'orders', 'past', 5);
+INSERT INTO seambus_versions (grp, topic, partition_key, version) VALUES ('search', 'orders', 'past', 2);
+DELETE FROM seambus_attempts;
+INSERT INTO seambus_attempts (grp, source, event_id, attempts, history, began_at, updated_at) VALUES ('mail', 'orders1c168adb00d208e4', 'crash-1', 1, '[]', 1799427620610721, 1799427620610722);
+DELETE FROM seambus_parked;
+INSERT INTO seambus_parked (seq, grp, topic, partition_key, source, event_id, event_type, handler, message_uuid, metadata, payload, state, holds, attempts, class, reason, history, first_attempt, parked_at, revision, after_handled, cause, stale_version, waiting) VALUES (1010000002, 'mail', 'orders', 'dead', 'orders', 'dead-1', 'order.step', 'orders/mail', 'dead-1', '{"ce_aggregateversion":"00000000000000000001","ce_correlationid":"dead-1","ce_id":"dead-1","ce_partitionkey":"dead","ce_sequence":"00000000000000000001","ce_source":"orders","ce_specversion":"1.0","ce_subject":"dead","ce_time":"2027-01-08T17:00:17.510442849Z","ce_type":"order.step","content-type":"application/json"}', X'7B226B6579223A2264656164222C226E223A317D', 'dead', 1, 1, 'permanent', 'no address in step 1', '[{"attempt":1,"time":"2027-01-08T17:00:18.598583425Z","node":"host/1","class":"permanent","reason":"no address in step 1"}]', 1799427618591845, 1799427618598642, 0, 1799427618598642, 'd786517b765c9cfe', '', NULL);
+INSERT INTO seambus_parked (seq, grp, topic, partition_key, source, event_id, event_type, handler, message_uuid, metadata, payload, state, holds, attempts, class, reason, history, first_attempt, parked_at, revision, after_handled, cause, stale_version, waiting) VALUES (1010000003, 'search', 'orders', 'a', 'orders', 'a-1', 'order.step', '', 'a-1', '{"ce_aggregateversion":"00000000000000000001","ce_correlationid":"a-1","ce_id":"a-1","ce_partitionkey":"a","ce_sequence":"00000000000000000001","ce_source":"orders","ce_specversion":"1.0","ce_subject":"a","ce_time":"2027-01-08T17:00:17.510376124Z","ce_type":"order.step","content-type":"application/json"}', X'7B226B6579223A2261222C226E223A317D', 'held', 0, 0, '', '', '[]', 0, 1799427619602006, 0, NULL, '', '', NULL);
+INSERT INTO seambus_parked (seq, grp, topic, partition_key, source, event_id, event_type, handler, message_uuid, metadata, payload, state, holds, attempts, class, reason, history, first_attempt, parked_at, revision, after_handled, cause, stale_version, waiting) VALUES (1010000004, 'search', 'orders', 'past', 'orders', 'past-5', 'order.step', '', 'past-5', '{"ce_aggregateversion":"00000000000000000005","ce_correlationid":"past-5","ce_id":"past-5","ce_partitionkey":"past","ce_sequence":"00000000000000000005","ce_source":"orders","ce_specversion":"1.0","ce_subject":"past","ce_time":"2027-01-08T17:00:17.510447758Z","ce_type":"order.step","content-type":"application/json"}', X'7B226B6579223A2270617374222C226E223A357D', 'held', 0, 0, '', '', '[]', 0, 1799427619610251, 0, NULL, '', '', NULL);
+INSERT INTO seambus_parked (seq, grp, topic, partition_key, source, event_id, event_type, handler, message_uuid, metadata, payload, state, holds, attempts, class, reason, history, first_attempt, parked_at, revision, after_handled, cause, stale_version, waiting) VALUES (1010000005, 'search', 'orders', 'dead', 'orders', 'dead-1', 'order.step', '', 'dead-1', '{"ce_aggregateversion":"00000000000000000001","ce_correlationid":"dead-1","ce_id":"dead-1","ce_partitionkey":"dead","ce_sequence":"00000000000000000001","ce_source":"orders","ce_specversion":"1.0","ce_subject":"dead","ce_time":"2027-01-08T17:00:17.510442849Z","ce_type":"order.step","content-type":"application/json"}', X'7B226B6579223A2264656164222C226E223A317D', 'held', 0, 0, '', '', '[]', 0, 1799427619614571, 0, NULL, '', '', NULL);
+INSERT INTO seambus_parked (seq, grp, topic, partition_key, source, event_id, event_type, handler, message_uuid, metadata, payload, state, holds, attempts, class, reason, history, first_attempt, parked_at, revision, after_handled, cause, stale_version, waiting) VALUES (1010000006, 'search', 'orders', 'b', 'orders', 'b-1', 'order.step', '', 'b-1', '{"ce_aggregateversion":"00000000000000000001","ce_correlationid":"b-1","ce_id":"b-1","ce_partitionkey":"b","ce_sequence":"00000000000000000001","ce_source":"orders","ce_specversion":"1.0","ce_subject":"b","ce_time":"2027-01-08T17:00:17.510436988Z","ce_type":"order.step","content-type":"application/json"}', X'7B226B6579223A2262222C226E223A317D', 'held', 0, 0, '', '', '[]', 0, 1799427619618404, 0, NULL, '', '', NULL);
+INSERT INTO seambus_parked (seq, grp, topic, partition_key, source, event_id, event_type, handler, message_uuid, metadata, payload, state, holds, attempts, class, reason, history, first_attempt, parked_at, revision, after_handled, cause, stale_version, waiting) VALUES (1010000007, 'search', 'orders', 'a', 'orders', 'a-2', 'order.step', '', 'a-2', '{"ce_aggregateversion":"00000000000000000002","ce_correlationid":"a-2","ce_id":"a-2","ce_partitionkey":"a","ce_sequence":"00000000000000000002","ce_source":"orders","ce_specversion":"1.0","ce_subject":"a","ce_time":"2027-01-08T17:00:17.510415538Z","ce_type":"order.step","content-type":"application/json"}', X'7B226B6579223A2261222C226E223A327D', 'held', 0, 0, '', '', '[]', 0, 1799427619623217, 0, NULL, '', '', NULL);
+DELETE FROM sqlite_sequence WHERE name = 'seambus_parked';
+INSERT INTO sqlite_sequence VALUES ('seambus_parked', 1010000007);
+DELETE FROM seambus_held;
+INSERT INTO seambus_held (grp, topic, partition_key, state, not_before, since, touched, up_to) VALUES ('mail', 'orders', 'dead', 'held', 0, 1799427618600457, 0, 0);
+INSERT INTO seambus_held (grp, topic, partition_key, state, not_before, since, touched, up_to) VALUES ('search', 'orders', '', 'replay', 1799427621573636, 1799427617136420, 0, 1010000001);
+INSERT INTO seambus_held (grp, topic, partition_key, state, not_before, since, touched, up_to) VALUES ('search', 'orders', 'a', 'held', 0, 1799427619601886, 1, 0);
+INSERT INTO seambus_held (grp, topic, partition_key, state, not_before, since, touched, up_to) VALUES ('search', 'orders', 'b', 'held', 0, 1799427619618284, 0, 0);
+INSERT INTO seambus_held (grp, topic, partition_key, state, not_before, since, touched, up_to) VALUES ('search', 'orders', 'dead', 'held', 0, 1799427619614389, 0, 0);
+INSERT INTO seambus_held (grp, topic, partition_key, state, not_before, since, touched, up_to) VALUES ('search', 'orders', 'past', 'held', 0, 1799427619610125, 0, 0);
+DELETE FROM seambus_audit;
+INSERT INTO seambus_audit (seq, at, who, why, action, grp, topic, partition_key, source, event_id, detail) VALUES (1, 1799427620610542, 'bob', 'the mail server moves', 'pause', 'mail', 'orders', '', '', '', '');
+DELETE FROM sqlite_sequence WHERE name = 'seambus_audit';
+INSERT INTO sqlite_sequence VALUES ('seambus_audit', 1);
+DELETE FROM seambus_notes;
+INSERT INTO seambus_notes (cause, who, note, link, at) VALUES ('d786517b765c9cfe', 'ann', 'I am on it', 'https://tickets.example/7', 1799427620610305);
+DELETE FROM seambus_pauses;
+INSERT INTO seambus_pauses (grp, topic, who, why, at) VALUES ('mail', 'orders', 'bob', 'the mail server moves', 1799427620610464);
+DELETE FROM seambus_backfills;
+INSERT INTO seambus_backfills (grp, topic, first_seq, next_seq, position, events, began_at, finished_at, earlier_seq) VALUES ('search', 'orders', 10000002, 10000004, 'since 0, row 2 of 5, outbox 1799427616812806, 2 left from 222627677247561', 2, 1799427617106936, 0, 0);
+DELETE FROM seambus_retentions;
+INSERT INTO seambus_retentions (grp, topic, ids, dead, discarded, expire_versions, swept_seq, swept_at, began_at, kept_from, types, stale) VALUES ('mail', 'orders', 1577404800000000000, 0, 1576800000000000000, 0, 0, 0, 1799427618565519, 0, '{"ignored":{"":false,"order.step":false},"broker":"sql","reading":{"reached":1799427620592432}}', 1576800000000000000);
+INSERT INTO seambus_retentions (grp, topic, ids, dead, discarded, expire_versions, swept_seq, swept_at, began_at, kept_from, types, stale) VALUES ('search', 'orders', 1577404800000000000, 0, 1576800000000000000, 0, 0, 0, 1799427617199509, 0, '{"ignored":{"":false,"order.step":false},"broker":"sql","reading":{"reached":1799427620593049}}', 1576800000000000000);
+DELETE FROM seambus_past_keys;
+INSERT INTO seambus_past_keys (grp, topic, partition_key, source, stale_before, version) VALUES ('search', 'orders', '', '', 1799427617498730, NULL);
+INSERT INTO seambus_past_keys (grp, topic, partition_key, source, stale_before, version) VALUES ('search', 'orders', 'past', 'orders', 222627617249539, NULL);
+DELETE FROM seambus_rates;
+INSERT INTO seambus_rates (grp, revision, shares) VALUES ('adc7330b5de0e4980cf9f0d6d3c85663/failing', 4, '{}');
+INSERT INTO seambus_rates (grp, revision, shares) VALUES ('fdd6ddde1eed6456adb01e9ae7904da4/failing', 2, '{}');
+DELETE FROM seambus_members;
+DELETE FROM seambus_sagas;
+DELETE FROM seambus_routes;
+DELETE FROM seambus_handlers;
+DELETE FROM seambus_outbox;
+INSERT INTO seambus_outbox (seq, event_id, source, topic, type, schema_version, content_type, partition_key, aggregate_version, payload, metadata, created_at, available_at, last_attempt_at, published_at, replayed_at, attempts, error_class, last_error, generation, shard, state) VALUES (1, 'past-1', 'orders', 'orders', 'order.step', '', 'application/json', 'past', '1', X'7B226B6579223A2270617374222C226E223A317D', '', 1799427617023421, 0, 1799427617079359, 1799427617079358, NULL, 1, '', '', 0, 340, 3);
+INSERT INTO seambus_outbox (seq, event_id, source, topic, type, schema_version, content_type, partition_key, aggregate_version, payload, metadata, created_at, available_at, last_attempt_at, published_at, replayed_at, attempts, error_class, last_error, generation, shard, state) VALUES (2, 'past-2', 'orders', 'orders', 'order.step', '', 'application/json', 'past', '2', X'7B226B6579223A2270617374222C226E223A327D', '', 1799427617023421, 0, 1799427617079359, 1799427617079358, NULL, 1, '', '', 0, 340, 3);
+INSERT INTO seambus_outbox (seq, event_id, source, topic, type, schema_version, content_type, partition_key, aggregate_version, payload, metadata, created_at, available_at, last_attempt_at, published_at, replayed_at, attempts, error_class, last_error, generation, shard, state) VALUES (3, 'past-3', 'orders', 'orders', 'order.step', '', 'application/json', 'past', '3', X'7B226B6579223A2270617374222C226E223A337D', '', 1799427617023421, 0, 1799427617079359, 1799427617079358, NULL, 1, '', '', 0, 340, 3);
+INSERT INTO seambus_outbox (seq, event_id, source, topic, type, schema_version, content_type, partition_key, aggregate_version, payload, metadata, created_at, available_at, last_attempt_at, published_at, replayed_at, attempts, error_class, last_error, generation, shard, state) VALUES (4, 'past-4', 'orders', 'orders', 'order.step', '', 'application/json', 'past', '4', X'7B226B6579223A2270617374222C226E223A347D', '', 1799427617023421, 0, 1799427617079359, 1799427617079358, NULL, 1, '', '', 0, 340, 3);
+INSERT INTO seambus_outbox (seq, event_id, source, topic, type, schema_version, content_type, partition_key, aggregate_version, payload, metadata, created_at, available_at, last_attempt_at, published_at, replayed_at, attempts, error_class, last_error, generation, shard, state) VALUES (5, 'past-1', 'returns', 'returns', 'order.step', '', 'application/json', 'past', '1', X'7B226B6579223A2270617374222C226E223A317D', '', 1799427617035352, 0, 1799427617079359, 1799427617079358, NULL, 1, '', '', 0, 340, 3);
+DELETE FROM seambus_outbox_leases;
+INSERT INTO seambus_outbox_leases (range_id, owner, token, expires_at, ttl) VALUES (0, '', 1, 0, 10000000);
+INSERT INTO seambus_outbox_leases (range_id, owner, token, expires_at, ttl) VALUES (1, '', 1, 0, 10000000);
+INSERT INTO seambus_outbox_leases (range_id, owner, token, expires_at, ttl) VALUES (2, '', 1, 0, 10000000);
+INSERT INTO seambus_outbox_leases (range_id, owner, token, expires_at, ttl) VALUES (3, '', 1, 0, 10000000);
+INSERT INTO seambus_outbox_leases (range_id, owner, token, expires_at, ttl) VALUES (4, '', 1, 0, 10000000);
+INSERT INTO seambus_outbox_leases (range_id, owner, token, expires_at, ttl) VALUES (5, '', 1, 0, 10000000);
+INSERT INTO seambus_outbox_leases (range_id, owner, token, expires_at, ttl) VALUES (6, '', 1, 0, 10000000);
+INSERT INTO seambus_outbox_leases (range_id, owner, token, expires_at, ttl) VALUES (7, '', 1, 0, 10000000);
+INSERT INTO seambus_outbox_leases (range_id, owner, token, expires_at, ttl) VALUES (8, '', 1, 0, 10000000);
+INSERT INTO seambus_outbox_leases (range_id, owner, token, expires_at, ttl) VALUES (9, '', 1, 0, 10000000);
+INSERT INTO seambus_outbox_leases (range_id, owner, token, expires_at, ttl) VALUES (10, '', 1, 0, 10000000);
+INSERT INTO seambus_outbox_leases (range_id, owner, token, expires_at, ttl) VALUES (11, '', 1, 0, 10000000);
+INSERT INTO seambus_outbox_leases (range_id, owner, token, expires_at, ttl) VALUES (12, '', 1, 0, 10000000);
+INSERT INTO seambus_outbox_leases (range_id, owner, token, expires_at, ttl) VALUES (13, '', 1, 0, 10000000);
+INSERT INTO seambus_outbox_leases (range_id, owner, token, expires_at, ttl) VALUES (14, '', 1, 0, 10000000);
+INSERT INTO seambus_outbox_leases (range_id, owner, token, expires_at, ttl) VALUES (15, '', 1, 0, 10000000);
+DELETE FROM seambus_outbox_relays;
+DELETE FROM seambus_outbox_locks;
+INSERT INTO seambus_outbox_locks (name, changes) VALUES ('operator', 0);
+DELETE FROM seambus_outbox_audit;
+DELETE FROM seambus_outbox_scheduled;
+INSERT INTO seambus_outbox_scheduled (seq, event_id, source, topic, type, schema_version, content_type, partition_key, aggregate_version, payload, metadata, created_at, shard, due_at) VALUES (1, 'due-1', 'orders', 'orders', 'order.step', '', 'application/json', 'due', NULL, X'7B226B6579223A22647565222C226E223A317D', '', 1799427620624622, 992, 1799427625611002);
+INSERT INTO seambus_outbox_scheduled (seq, event_id, source, topic, type, schema_version, content_type, partition_key, aggregate_version, payload, metadata, created_at, shard, due_at) VALUES (2, 'due-2', 'orders', 'orders', 'order.step', '', 'application/json', 'due', NULL, X'7B226B6579223A22647565222C226E223A327D', '', 1799427620624623, 992, 1799427625611002);
+INSERT INTO seambus_outbox_scheduled (seq, event_id, source, topic, type, schema_version, content_type, partition_key, aggregate_version, payload, metadata, created_at, shard, due_at) VALUES (3, 'cancelled-1', 'orders', 'orders', 'order.step', '', 'application/json', 'cancelled', NULL, X'7B226B6579223A2263616E63656C6C6564222C226E223A317D', '', 1799427620624623, 836, 1799427625611002);
+INSERT INTO seambus_outbox_scheduled (seq, event_id, source, topic, type, schema_version, content_type, partition_key, aggregate_version, payload, metadata, created_at, shard, due_at) VALUES (4, 'cancelled-2', 'orders', 'orders', 'order.step', '', 'application/json', 'cancelled', NULL, X'7B226B6579223A2263616E63656C6C6564222C226E223A327D', '', 1799427620625647, 836, 32472241445000000);
+INSERT INTO seambus_outbox_scheduled (seq, event_id, source, topic, type, schema_version, content_type, partition_key, aggregate_version, payload, metadata, created_at, shard, due_at) VALUES (5, 'cancelled-3', 'orders', 'orders', 'order.step', '', 'application/json', 'cancelled', NULL, X'7B226B6579223A2263616E63656C6C6564222C226E223A337D', '', 1799427620625647, 836, 32472241445000000);
+INSERT INTO seambus_outbox_scheduled (seq, event_id, source, topic, type, schema_version, content_type, partition_key, aggregate_version, payload, metadata, created_at, shard, due_at) VALUES (6, 'later-1', 'orders', 'orders', 'order.step', '', 'application/json', 'later', NULL, X'7B226B6579223A226C61746572222C226E223A317D', '', 1799427620625647, 205, 32472241445000000);
+DELETE FROM seambus_outbox_retentions;
+INSERT INTO seambus_outbox_retentions (source, retention, runs_until) VALUES ('', 1576800000000000000, 1799427630054350);
+DELETE FROM seambus_outbox_routes;
+DELETE FROM seambus_log;
+INSERT INTO seambus_log (topic, part, position, message_uuid, partition_key, metadata, payload, published_at) VALUES ('orders', 0, 0, 'a-1', 'a', '{"ce_aggregateversion":"00000000000000000001","ce_correlationid":"a-1","ce_id":"a-1","ce_partitionkey":"a","ce_sequence":"00000000000000000001","ce_source":"orders","ce_specversion":"1.0","ce_subject":"a","ce_time":"2027-01-08T17:00:17.510376124Z","ce_type":"order.step","content-type":"application/json"}', X'7B226B6579223A2261222C226E223A317D', 1799427617510987);
+INSERT INTO seambus_log (topic, part, position, message_uuid, partition_key, metadata, payload, published_at) VALUES ('orders', 0, 1, 'a-2', 'a', '{"ce_aggregateversion":"00000000000000000002","ce_correlationid":"a-2","ce_id":"a-2","ce_partitionkey":"a","ce_sequence":"00000000000000000002","ce_source":"orders","ce_specversion":"1.0","ce_subject":"a","ce_time":"2027-01-08T17:00:17.510415538Z","ce_type":"order.step","content-type":"application/json"}', X'7B226B6579223A2261222C226E223A327D', 1799427617510989);
+INSERT INTO seambus_log (topic, part, position, message_uuid, partition_key, metadata, payload, published_at) VALUES ('orders', 0, 2, 'b-1', 'b', '{"ce_aggregateversion":"00000000000000000001","ce_correlationid":"b-1","ce_id":"b-1","ce_partitionkey":"b","ce_sequence":"00000000000000000001","ce_source":"orders","ce_specversion":"1.0","ce_subject":"b","ce_time":"2027-01-08T17:00:17.510436988Z","ce_type":"order.step","content-type":"application/json"}', X'7B226B6579223A2262222C226E223A317D', 1799427617510989);
+INSERT INTO seambus_log (topic, part, position, message_uuid, partition_key, metadata, payload, published_at) VALUES ('orders', 0, 3, 'dead-1', 'dead', '{"ce_aggregateversion":"00000000000000000001","ce_correlationid":"dead-1","ce_id":"dead-1","ce_partitionkey":"dead","ce_sequence":"00000000000000000001","ce_source":"orders","ce_specversion":"1.0","ce_subject":"dead","ce_time":"2027-01-08T17:00:17.510442849Z","ce_type":"order.step","content-type":"application/json"}', X'7B226B6579223A2264656164222C226E223A317D', 1799427617510990);
+INSERT INTO seambus_log (topic, part, position, message_uuid, partition_key, metadata, payload, published_at) VALUES ('orders', 0, 4, 'a-3', 'a', '{"ce_aggregateversion":"00000000000000000003","ce_correlationid":"a-3","ce_id":"a-3","ce_partitionkey":"a","ce_sequence":"00000000000000000003","ce_source":"orders","ce_specversion":"1.0","ce_subject":"a","ce_time":"2027-01-08T17:00:20.608286865Z","ce_type":"order.step","content-type":"application/json"}', X'7B226B6579223A2261222C226E223A337D', 1799427620608704);
+INSERT INTO seambus_log (topic, part, position, message_uuid, partition_key, metadata, payload, published_at) VALUES ('orders', 0, 5, 'b-2', 'b', '{"ce_aggregateversion":"00000000000000000002","ce_correlationid":"b-2","ce_id":"b-2","ce_partitionkey":"b","ce_sequence":"00000000000000000002","ce_source":"orders","ce_specversion":"1.0","ce_subject":"b","ce_time":"2027-01-08T17:00:20.608326248Z","ce_type":"order.step","content-type":"application/json"}', X'7B226B6579223A2262222C226E223A327D', 1799427620608705);
+INSERT INTO seambus_log (topic, part, position, message_uuid, partition_key, metadata, payload, published_at) VALUES ('orders', 2, 0, 'past-5', 'past', '{"ce_aggregateversion":"00000000000000000005","ce_correlationid":"past-5","ce_id":"past-5","ce_partitionkey":"past","ce_sequence":"00000000000000000005","ce_source":"orders","ce_specversion":"1.0","ce_subject":"past","ce_time":"2027-01-08T17:00:17.510447758Z","ce_type":"order.step","content-type":"application/json"}', X'7B226B6579223A2270617374222C226E223A357D', 1799427617510990);
+DELETE FROM seambus_log_partitions;
+INSERT INTO seambus_log_partitions (topic, part, next) VALUES ('orders', 0, 6);
+INSERT INTO seambus_log_partitions (topic, part, next) VALUES ('orders', 1, 0);
+INSERT INTO seambus_log_partitions (topic, part, next) VALUES ('orders', 2, 1);
+INSERT INTO seambus_log_partitions (topic, part, next) VALUES ('orders', 3, 0);
+DELETE FROM seambus_log_groups;
+INSERT INTO seambus_log_groups (topic, grp, changes, seen_at, retention) VALUES ('orders', 'ledger', 2, 1799427618534800, 1576800000000000);
+INSERT INTO seambus_log_groups (topic, grp, changes, seen_at, retention) VALUES ('orders', 'mail', 2, 1799427619560811, 1576800000000000);
+INSERT INTO seambus_log_groups (topic, grp, changes, seen_at, retention) VALUES ('orders', 'search', 4, 1799427620607551, 1576800000000000);
+DELETE FROM seambus_log_positions;
+INSERT INTO seambus_log_positions (topic, grp, part, position, owner, token) VALUES ('orders', 'ledger', 0, 4, '', 1);
+INSERT INTO seambus_log_positions (topic, grp, part, position, owner, token) VALUES ('orders', 'ledger', 1, 0, '', 1);
+INSERT INTO seambus_log_positions (topic, grp, part, position, owner, token) VALUES ('orders', 'ledger', 2, 1, '', 1);
+INSERT INTO seambus_log_positions (topic, grp, part, position, owner, token) VALUES ('orders', 'ledger', 3, 0, '', 1);
+INSERT INTO seambus_log_positions (topic, grp, part, position, owner, token) VALUES ('orders', 'mail', 0, 4, '', 1);
+INSERT INTO seambus_log_positions (topic, grp, part, position, owner, token) VALUES ('orders', 'mail', 1, 0, '', 1);
+INSERT INTO seambus_log_positions (topic, grp, part, position, owner, token) VALUES ('orders', 'mail', 2, 1, '', 1);
+INSERT INTO seambus_log_positions (topic, grp, part, position, owner, token) VALUES ('orders', 'mail', 3, 0, '', 1);
+INSERT INTO seambus_log_positions (topic, grp, part, position, owner, token) VALUES ('orders', 'search', 0, 4, '', 2);
+INSERT INTO seambus_log_positions (topic, grp, part, position, owner, token) VALUES ('orders', 'search', 1, 0, '', 2);
+INSERT INTO seambus_log_positions (topic, grp, part, position, owner, token) VALUES ('orders', 'search', 2, 1, '', 2);
+INSERT INTO seambus_log_positions (topic, grp, part, position, owner, token) VALUES ('orders', 'search', 3, 0, '', 2);
+DELETE FROM seambus_log_members;

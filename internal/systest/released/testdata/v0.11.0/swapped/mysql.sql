@@ -1,0 +1,633 @@
+CREATE TABLE IF NOT EXISTS seambus_inbox (
+	seq           BIGINT         NOT NULL AUTO_INCREMENT PRIMARY KEY,
+	grp           VARBINARY(255) NOT NULL,
+	source        VARBINARY(1024) NOT NULL,
+	event_id      VARBINARY(255) NOT NULL,
+	topic         VARBINARY(255) NOT NULL,
+	partition_key VARBINARY(255) NOT NULL,
+	handled_at    DATETIME(6)    NOT NULL,
+	stale         TINYINT        NOT NULL DEFAULT 0,
+	UNIQUE KEY seambus_inbox_event (grp, source, event_id)
+) ENGINE = InnoDB DEFAULT CHARSET = utf8mb4 COLLATE = utf8mb4_bin;
+CREATE TABLE IF NOT EXISTS seambus_versions (
+	grp           VARBINARY(255)  NOT NULL,
+	topic         VARBINARY(255)  NOT NULL,
+	partition_key VARBINARY(255)  NOT NULL,
+	version       BIGINT UNSIGNED NOT NULL,
+	PRIMARY KEY (grp, topic, partition_key)
+) ENGINE = InnoDB DEFAULT CHARSET = utf8mb4 COLLATE = utf8mb4_bin;
+CREATE TABLE IF NOT EXISTS seambus_attempts (
+	grp        VARBINARY(255)  NOT NULL,
+	source     VARBINARY(1024) NOT NULL,
+	event_id   VARBINARY(255)  NOT NULL,
+	attempts   INT             NOT NULL,
+	history    MEDIUMTEXT      NOT NULL DEFAULT ('[]'),
+	began_at   DATETIME(6)     NOT NULL,
+	updated_at DATETIME(6)     NOT NULL,
+	PRIMARY KEY (grp, source, event_id)
+) ENGINE = InnoDB DEFAULT CHARSET = utf8mb4 COLLATE = utf8mb4_bin;
+CREATE TABLE IF NOT EXISTS seambus_parked (
+	seq           BIGINT          NOT NULL AUTO_INCREMENT PRIMARY KEY,
+	grp           VARBINARY(255)  NOT NULL,
+	topic         VARBINARY(255)  NOT NULL,
+	partition_key VARBINARY(255)  NOT NULL,
+	source        VARBINARY(1024) NOT NULL,
+	event_id      VARBINARY(255)  NOT NULL,
+	event_type    VARCHAR(255)    NOT NULL,
+	handler       VARCHAR(255)    NOT NULL,
+	message_uuid  VARBINARY(1024) NOT NULL,
+	metadata      MEDIUMTEXT      NOT NULL,
+	payload       LONGBLOB        NOT NULL,
+	state         VARCHAR(16)     NOT NULL,
+	holds         TINYINT         NOT NULL DEFAULT 0,
+	attempts      INT             NOT NULL,
+	class         VARCHAR(64)     NOT NULL,
+	reason        TEXT            NOT NULL,
+	history       MEDIUMTEXT      NOT NULL DEFAULT ('[]'),
+	first_attempt BIGINT          NOT NULL DEFAULT 0,
+	parked_at     BIGINT          NOT NULL,
+	revision      INT             NOT NULL DEFAULT 0,
+	UNIQUE KEY seambus_parked_event (grp, source, event_id),
+	KEY seambus_parked_key (grp, topic, partition_key, seq)
+) ENGINE = InnoDB DEFAULT CHARSET = utf8mb4 COLLATE = utf8mb4_bin;
+CREATE TABLE IF NOT EXISTS seambus_held (
+	grp           VARBINARY(255) NOT NULL,
+	topic         VARBINARY(255) NOT NULL,
+	partition_key VARBINARY(255) NOT NULL,
+	state         VARCHAR(16)    NOT NULL,
+	not_before    DATETIME(6),
+	since         DATETIME(6)    NOT NULL,
+	touched       BIGINT         NOT NULL DEFAULT 0,
+	PRIMARY KEY (grp, topic, partition_key),
+	KEY seambus_held_due (grp, topic, state, not_before)
+) ENGINE = InnoDB DEFAULT CHARSET = utf8mb4 COLLATE = utf8mb4_bin;
+CREATE TABLE IF NOT EXISTS seambus_audit (
+	seq           BIGINT          NOT NULL AUTO_INCREMENT PRIMARY KEY,
+	at            DATETIME(6)     NOT NULL,
+	who           VARCHAR(255)    NOT NULL,
+	why           TEXT            NOT NULL,
+	action        VARCHAR(16)     NOT NULL,
+	grp           VARBINARY(255)  NOT NULL,
+	topic         VARBINARY(255)  NOT NULL,
+	partition_key VARBINARY(255)  NOT NULL,
+	source        VARBINARY(1024) NOT NULL,
+	event_id      VARBINARY(255)  NOT NULL
+) ENGINE = InnoDB DEFAULT CHARSET = utf8mb4 COLLATE = utf8mb4_bin;
+SET @seambus_step = IF(EXISTS (SELECT 1 FROM information_schema.statistics WHERE table_schema = database()
+	AND table_name = 'seambus_parked' AND index_name = 'seambus_parked_backlog'), 'DO 0', 'ALTER TABLE seambus_parked
+	DROP KEY seambus_parked_key, ADD KEY seambus_parked_key (partition_key, grp, topic, seq),
+	ADD KEY seambus_parked_id (event_id),
+	ADD KEY seambus_parked_state (state, seq),
+	ADD KEY seambus_parked_class (class, seq),
+	ADD KEY seambus_parked_type (event_type, seq),
+	ADD KEY seambus_parked_group (grp, seq),
+	ADD KEY seambus_parked_topic (topic, seq),
+	ADD KEY seambus_parked_time (parked_at, seq),
+	ADD KEY seambus_parked_since (state, parked_at, seq),
+	ADD KEY seambus_parked_backlog (state, class, parked_at, seq)');
+PREPARE seambus_step FROM @seambus_step;
+EXECUTE seambus_step;
+DEALLOCATE PREPARE seambus_step;
+SET @seambus_step = IF(EXISTS (SELECT 1 FROM information_schema.columns WHERE table_schema = database()
+	AND table_name = 'seambus_inbox' AND column_name = 'place'), 'DO 0', 'ALTER TABLE seambus_inbox
+	ADD COLUMN place BIGINT NOT NULL DEFAULT 0');
+PREPARE seambus_step FROM @seambus_step;
+EXECUTE seambus_step;
+SET @seambus_step = IF(EXISTS (SELECT 1 FROM information_schema.columns WHERE table_schema = database()
+	AND table_name = 'seambus_parked' AND column_name = 'after_handled'), 'DO 0', 'ALTER TABLE seambus_parked
+	ADD COLUMN after_handled BIGINT');
+PREPARE seambus_step FROM @seambus_step;
+EXECUTE seambus_step;
+DEALLOCATE PREPARE seambus_step;
+SET @seambus_step = IF(EXISTS (SELECT 1 FROM information_schema.statistics WHERE table_schema = database()
+	AND table_name = 'seambus_inbox' AND index_name = 'seambus_inbox_event' AND column_name = 'topic'), 'DO 0', 'ALTER TABLE seambus_inbox
+	DROP KEY seambus_inbox_event, ADD UNIQUE KEY seambus_inbox_event (grp, source, event_id, topic)');
+PREPARE seambus_step FROM @seambus_step;
+EXECUTE seambus_step;
+DEALLOCATE PREPARE seambus_step;
+SET @seambus_step = IF(EXISTS (SELECT 1 FROM information_schema.columns WHERE table_schema = database()
+	AND table_name = 'seambus_parked' AND column_name = 'cause'), 'DO 0', 'ALTER TABLE seambus_parked
+	ADD COLUMN cause VARBINARY(32), ADD KEY seambus_parked_cause (cause, seq, state)');
+PREPARE seambus_step FROM @seambus_step;
+EXECUTE seambus_step;
+SET @seambus_step = IF(EXISTS (SELECT 1 FROM information_schema.columns WHERE table_schema = database()
+	AND table_name = 'seambus_audit' AND column_name = 'detail'), 'DO 0', 'ALTER TABLE seambus_audit
+	ADD COLUMN detail TEXT NOT NULL DEFAULT (''''), ADD KEY seambus_audit_event (event_id, seq)');
+PREPARE seambus_step FROM @seambus_step;
+EXECUTE seambus_step;
+DEALLOCATE PREPARE seambus_step;
+CREATE TABLE IF NOT EXISTS seambus_notes (
+	cause VARBINARY(32) NOT NULL PRIMARY KEY,
+	who   TEXT          NOT NULL,
+	note  TEXT          NOT NULL,
+	link  TEXT          NOT NULL,
+	at    DATETIME(6)   NOT NULL
+) ENGINE = InnoDB DEFAULT CHARSET = utf8mb4 COLLATE = utf8mb4_bin;
+CREATE TABLE IF NOT EXISTS seambus_pauses (
+	grp   VARBINARY(255) NOT NULL,
+	topic VARBINARY(255) NOT NULL,
+	who   VARCHAR(255)   NOT NULL,
+	why   TEXT           NOT NULL,
+	at    DATETIME(6)    NOT NULL,
+	PRIMARY KEY (grp, topic)
+) ENGINE = InnoDB DEFAULT CHARSET = utf8mb4 COLLATE = utf8mb4_bin;
+SET @seambus_step = IF(EXISTS (SELECT 1 FROM information_schema.columns WHERE table_schema = database()
+	AND table_name = 'seambus_held' AND column_name = 'up_to'), 'DO 0', 'ALTER TABLE seambus_held
+	ADD COLUMN up_to BIGINT NOT NULL DEFAULT 0');
+PREPARE seambus_step FROM @seambus_step;
+EXECUTE seambus_step;
+DEALLOCATE PREPARE seambus_step;
+CREATE TABLE IF NOT EXISTS seambus_backfills (
+	grp         VARBINARY(255)  NOT NULL,
+	topic       VARBINARY(255)  NOT NULL,
+	first_seq   BIGINT          NOT NULL,
+	next_seq    BIGINT          NOT NULL,
+	position    VARBINARY(1024) NOT NULL DEFAULT '',
+	events      BIGINT          NOT NULL DEFAULT 0,
+	began_at    BIGINT          NOT NULL,
+	finished_at BIGINT          NOT NULL DEFAULT 0,
+	PRIMARY KEY (grp, topic)
+) ENGINE = InnoDB DEFAULT CHARSET = utf8mb4 COLLATE = utf8mb4_bin;
+SET @seambus_step = IF(EXISTS (SELECT 1 FROM information_schema.statistics WHERE table_schema = database()
+	AND table_name = 'seambus_parked' AND index_name = 'seambus_parked_groups'), 'DO 0', 'ALTER TABLE seambus_parked
+	ADD KEY seambus_parked_groups (grp, state, class, parked_at)');
+PREPARE seambus_step FROM @seambus_step;
+EXECUTE seambus_step;
+DEALLOCATE PREPARE seambus_step;
+CREATE TABLE IF NOT EXISTS seambus_retentions (
+	grp             VARBINARY(255)  NOT NULL,
+	topic           VARBINARY(255)  NOT NULL,
+	ids             BIGINT          NOT NULL,
+	dead            BIGINT          NOT NULL,
+	discarded       BIGINT          NOT NULL,
+	expire_versions BIGINT          NOT NULL,
+	swept_seq       BIGINT          NOT NULL DEFAULT 0,
+	swept_at        BIGINT          NOT NULL DEFAULT 0,
+	began_at        BIGINT          NOT NULL DEFAULT 0,
+	kept_from       BIGINT          NOT NULL DEFAULT 0,
+	types           MEDIUMTEXT,
+	PRIMARY KEY (grp, topic)
+) ENGINE = InnoDB DEFAULT CHARSET = utf8mb4 COLLATE = utf8mb4_bin;
+CREATE TABLE IF NOT EXISTS seambus_past_keys (
+	grp           VARBINARY(255)  NOT NULL,
+	topic         VARBINARY(255)  NOT NULL,
+	partition_key VARBINARY(255)  NOT NULL,
+	source        VARBINARY(1024) NOT NULL,
+	stale_before  BIGINT          NOT NULL,
+	version       BIGINT UNSIGNED,
+	PRIMARY KEY (grp, topic, partition_key, source)
+) ENGINE = InnoDB DEFAULT CHARSET = utf8mb4 COLLATE = utf8mb4_bin;
+CREATE TABLE IF NOT EXISTS seambus_rates (
+	grp      VARBINARY(255) NOT NULL,
+	revision BIGINT         NOT NULL,
+	shares   MEDIUMTEXT     NOT NULL,
+	PRIMARY KEY (grp)
+) ENGINE = InnoDB DEFAULT CHARSET = utf8mb4 COLLATE = utf8mb4_bin;
+SET @seambus_step = IF(EXISTS (SELECT 1 FROM information_schema.columns WHERE table_schema = database()
+	AND table_name = 'seambus_parked' AND column_name = 'stale_version'), 'DO 0', 'ALTER TABLE seambus_parked
+	ADD COLUMN stale_version VARBINARY(20) NOT NULL DEFAULT ''''');
+PREPARE seambus_step FROM @seambus_step;
+EXECUTE seambus_step;
+SET @seambus_step = IF(EXISTS (SELECT 1 FROM information_schema.columns WHERE table_schema = database()
+	AND table_name = 'seambus_retentions' AND column_name = 'stale'), 'DO 0', 'ALTER TABLE seambus_retentions
+	ADD COLUMN stale BIGINT NOT NULL DEFAULT 2592000000000000');
+PREPARE seambus_step FROM @seambus_step;
+EXECUTE seambus_step;
+DEALLOCATE PREPARE seambus_step;
+SET @seambus_step = IF(EXISTS (SELECT 1 FROM information_schema.columns WHERE table_schema = database()
+	AND table_name = 'seambus_parked' AND column_name = 'waiting'), 'DO 0', 'ALTER TABLE seambus_parked
+	ADD COLUMN waiting MEDIUMTEXT');
+PREPARE seambus_step FROM @seambus_step;
+EXECUTE seambus_step;
+DEALLOCATE PREPARE seambus_step;
+CREATE TABLE IF NOT EXISTS seambus_members (
+	grp        VARBINARY(255) NOT NULL,
+	topic      VARBINARY(255) NOT NULL,
+	member_id  VARBINARY(255) NOT NULL,
+	expires_at DATETIME(6)    NOT NULL,
+	behind     BIGINT         NOT NULL,
+	oldest     BIGINT         NOT NULL,
+	PRIMARY KEY (grp, topic, member_id)
+) ENGINE = InnoDB DEFAULT CHARSET = utf8mb4 COLLATE = utf8mb4_bin;
+CREATE TABLE IF NOT EXISTS seambus_sagas (
+	id         VARBINARY(255) NOT NULL,
+	saga       VARBINARY(255) NOT NULL,
+	status     VARBINARY(255) NOT NULL,
+	state      LONGTEXT       NOT NULL,
+	details    LONGTEXT       NOT NULL,
+	created_at DATETIME(6)    NOT NULL,
+	updated_at DATETIME(6)    NOT NULL,
+	due_at     DATETIME(6)    NOT NULL,
+	PRIMARY KEY (id, saga),
+	KEY seambus_sagas_due (status, due_at)
+) ENGINE = InnoDB DEFAULT CHARSET = utf8mb4 COLLATE = utf8mb4_bin;
+SET @seambus_step = IF(EXISTS (SELECT 1 FROM information_schema.columns WHERE table_schema = database()
+	AND table_name = 'seambus_backfills' AND column_name = 'earlier_seq'), 'DO 0', 'ALTER TABLE seambus_backfills
+	ADD COLUMN earlier_seq BIGINT NOT NULL DEFAULT 0');
+PREPARE seambus_step FROM @seambus_step;
+EXECUTE seambus_step;
+DEALLOCATE PREPARE seambus_step;
+CREATE TABLE IF NOT EXISTS seambus_routes (
+	grp      VARBINARY(255) NOT NULL,
+	topic    VARBINARY(255) NOT NULL,
+	revision BIGINT NOT NULL,
+	progress MEDIUMBLOB NOT NULL,
+	PRIMARY KEY (grp, topic)
+) ENGINE = InnoDB;
+SET @seambus_step = IF(EXISTS (SELECT 1 FROM information_schema.columns WHERE table_schema = database()
+	AND table_name = 'seambus_inbox' AND column_name = 'checksum'), 'DO 0', 'ALTER TABLE seambus_inbox
+	ADD COLUMN checksum BIGINT NOT NULL DEFAULT 0');
+PREPARE seambus_step FROM @seambus_step;
+EXECUTE seambus_step;
+DEALLOCATE PREPARE seambus_step;
+CREATE TABLE IF NOT EXISTS seambus_handlers (
+	grp      VARBINARY(255) NOT NULL,
+	topic    VARBINARY(255) NOT NULL,
+	handler  VARBINARY(255) NOT NULL,
+	last_seq BIGINT         NOT NULL,
+	began_at BIGINT         NOT NULL,
+	PRIMARY KEY (grp, topic)
+) ENGINE = InnoDB;
+SET @seambus_step = IF(EXISTS (SELECT 1 FROM information_schema.columns WHERE table_schema = database()
+	AND table_name = 'seambus_inbox' AND column_name = 'returned'), 'DO 0', 'ALTER TABLE seambus_inbox
+	ADD COLUMN returned LONGBLOB');
+PREPARE seambus_step FROM @seambus_step;
+EXECUTE seambus_step;
+DEALLOCATE PREPARE seambus_step;
+SET @seambus_step = IF(EXISTS (SELECT 1 FROM information_schema.statistics WHERE table_schema = database()
+	AND table_name = 'seambus_inbox' AND index_name = 'seambus_inbox_key'), 'DO 0', 'ALTER TABLE seambus_inbox
+	ADD KEY seambus_inbox_key (partition_key, seq)');
+PREPARE seambus_step FROM @seambus_step;
+EXECUTE seambus_step;
+DEALLOCATE PREPARE seambus_step;
+SET @seambus_step = IF(EXISTS (SELECT 1 FROM information_schema.statistics WHERE table_schema = database()
+	AND table_name = 'seambus_parked' AND index_name = 'seambus_parked_lists'), 'DO 0', 'ALTER TABLE seambus_parked
+	ADD KEY seambus_parked_lists (grp, topic, state, seq)');
+PREPARE seambus_step FROM @seambus_step;
+EXECUTE seambus_step;
+DEALLOCATE PREPARE seambus_step;
+SET @seambus_step = IF(EXISTS (SELECT 1 FROM information_schema.statistics WHERE table_schema = database()
+	AND table_name = 'seambus_audit' AND index_name = 'seambus_audit_key'), 'DO 0', 'ALTER TABLE seambus_audit
+	ADD KEY seambus_audit_key (partition_key, seq)');
+PREPARE seambus_step FROM @seambus_step;
+EXECUTE seambus_step;
+DEALLOCATE PREPARE seambus_step;
+CREATE TABLE IF NOT EXISTS seambus_outbox (
+	seq               BIGINT          NOT NULL AUTO_INCREMENT PRIMARY KEY,
+	event_id          VARBINARY(255)  NOT NULL,
+	source            TEXT            NOT NULL DEFAULT (''),
+	topic             VARBINARY(255)  NOT NULL,
+	type              VARCHAR(255)    NOT NULL,
+	schema_version    VARCHAR(255)    NOT NULL DEFAULT '',
+	content_type      VARCHAR(255)    NOT NULL DEFAULT 'application/json',
+	partition_key     VARBINARY(255)  NOT NULL DEFAULT '',
+	aggregate_version BIGINT UNSIGNED,
+	payload           LONGBLOB        NOT NULL,
+	metadata          MEDIUMTEXT      NOT NULL DEFAULT (''),
+	created_at        DATETIME(6)     NOT NULL DEFAULT (UTC_TIMESTAMP(6)),
+	available_at      DATETIME(6),
+	last_attempt_at   DATETIME(6),
+	published_at      DATETIME(6),
+	replayed_at       DATETIME(6),
+	attempts          INT             NOT NULL DEFAULT 0,
+	error_class       VARCHAR(255)    NOT NULL DEFAULT '',
+	last_error        TEXT            NOT NULL DEFAULT (''),
+	generation        INT             NOT NULL DEFAULT 0,
+	shard             SMALLINT        NOT NULL DEFAULT -1,
+	state             TINYINT         NOT NULL DEFAULT 0,
+	blocked_key       VARBINARY(511),
+	CONSTRAINT seambus_outbox_values CHECK (shard BETWEEN -1 AND 1023 AND state BETWEEN 0 AND 4 AND generation >= 0
+		AND attempts BETWEEN 0 AND 1000000000 AND created_at >= '1000-01-01' AND (available_at IS NULL OR available_at >= '1000-01-01')),
+	UNIQUE KEY seambus_outbox_event (event_id),
+	KEY seambus_outbox_head (state, seq, shard),
+	KEY seambus_outbox_blocked (blocked_key, seq)
+) ENGINE = InnoDB DEFAULT CHARSET = utf8mb4 COLLATE = utf8mb4_bin;
+CREATE TABLE IF NOT EXISTS seambus_outbox_leases (
+	range_id   SMALLINT       NOT NULL PRIMARY KEY,
+	owner      VARBINARY(255) NOT NULL DEFAULT '',
+	token      BIGINT         NOT NULL DEFAULT 0,
+	expires_at DATETIME(6)
+) ENGINE = InnoDB;
+INSERT IGNORE INTO seambus_outbox_leases (range_id)
+VALUES (0), (1), (2), (3), (4), (5), (6), (7), (8), (9), (10), (11), (12), (13), (14), (15);
+CREATE TABLE IF NOT EXISTS seambus_outbox_relays (
+	owner      VARBINARY(255) NOT NULL PRIMARY KEY,
+	expires_at DATETIME(6)    NOT NULL
+) ENGINE = InnoDB;
+CREATE TABLE IF NOT EXISTS seambus_outbox_locks (
+	name    VARBINARY(64) NOT NULL PRIMARY KEY,
+	changes BIGINT        NOT NULL DEFAULT 0
+) ENGINE = InnoDB;
+INSERT IGNORE INTO seambus_outbox_locks (name) VALUES ('sweep'), ('operator');
+CREATE TABLE IF NOT EXISTS seambus_outbox_audit (
+	seq      BIGINT         NOT NULL AUTO_INCREMENT PRIMARY KEY,
+	at       DATETIME(6)    NOT NULL,
+	who      VARCHAR(255)   NOT NULL,
+	why      TEXT           NOT NULL,
+	action   VARCHAR(16)    NOT NULL,
+	chosen   TEXT           NOT NULL,
+	event_id VARBINARY(255) NOT NULL,
+	rows_changed BIGINT     NOT NULL
+) ENGINE = InnoDB DEFAULT CHARSET = utf8mb4 COLLATE = utf8mb4_bin;
+SET @seambus_step = IF(EXISTS (SELECT 1 FROM information_schema.statistics WHERE table_schema = database()
+	AND table_name = 'seambus_outbox' AND index_name = 'seambus_outbox_event' AND column_name = 'topic'), 'DO 0', 'ALTER TABLE seambus_outbox
+	DROP KEY seambus_outbox_event, ADD UNIQUE KEY seambus_outbox_event (event_id, topic)');
+PREPARE seambus_step FROM @seambus_step;
+EXECUTE seambus_step;
+DEALLOCATE PREPARE seambus_step;
+CREATE TABLE IF NOT EXISTS seambus_outbox_scheduled (
+	seq               BIGINT          NOT NULL AUTO_INCREMENT PRIMARY KEY,
+	event_id          VARBINARY(255)  NOT NULL,
+	source            TEXT            NOT NULL DEFAULT (''),
+	topic             VARBINARY(255)  NOT NULL,
+	type              VARCHAR(255)    NOT NULL,
+	schema_version    VARCHAR(255)    NOT NULL DEFAULT '',
+	content_type      VARCHAR(255)    NOT NULL DEFAULT 'application/json',
+	partition_key     VARBINARY(255)  NOT NULL DEFAULT '',
+	aggregate_version BIGINT UNSIGNED,
+	payload           LONGBLOB        NOT NULL,
+	metadata          MEDIUMTEXT      NOT NULL DEFAULT (''),
+	created_at        DATETIME(6)     NOT NULL DEFAULT (UTC_TIMESTAMP(6)),
+	shard             SMALLINT        NOT NULL DEFAULT -1,
+	due_at            BIGINT          NOT NULL,
+	UNIQUE KEY seambus_outbox_scheduled_event (event_id, topic),
+	KEY seambus_outbox_scheduled_due (due_at, seq),
+	KEY seambus_outbox_scheduled_key (topic, partition_key)
+) ENGINE = InnoDB DEFAULT CHARSET = utf8mb4 COLLATE = utf8mb4_bin;
+SET @seambus_step = IF(EXISTS (SELECT 1 FROM information_schema.statistics WHERE table_schema = database()
+	AND table_name = 'seambus_outbox_audit' AND index_name = 'seambus_outbox_audit_event'), 'DO 0', 'ALTER TABLE seambus_outbox_audit
+	ADD KEY seambus_outbox_audit_event (event_id, seq)');
+PREPARE seambus_step FROM @seambus_step;
+EXECUTE seambus_step;
+DEALLOCATE PREPARE seambus_step;
+CREATE TABLE IF NOT EXISTS seambus_outbox_retentions (
+	source     VARBINARY(1024) NOT NULL,
+	retention  BIGINT          NOT NULL,
+	runs_until BIGINT          NOT NULL,
+	PRIMARY KEY (source, retention)
+) ENGINE = InnoDB;
+CREATE TABLE IF NOT EXISTS seambus_outbox_routes (
+	topic VARBINARY(255) NOT NULL,
+	token BIGINT NOT NULL,
+	plan  MEDIUMBLOB NOT NULL,
+	PRIMARY KEY (topic)
+) ENGINE = InnoDB;
+SET @seambus_step = IF(EXISTS (SELECT 1 FROM information_schema.statistics WHERE table_schema = database()
+	AND table_name = 'seambus_outbox' AND index_name = 'seambus_outbox_key'), 'DO 0', 'ALTER TABLE seambus_outbox
+	ADD KEY seambus_outbox_key (partition_key, seq), ADD KEY seambus_outbox_topic (state, topic, published_at)');
+PREPARE seambus_step FROM @seambus_step;
+EXECUTE seambus_step;
+DEALLOCATE PREPARE seambus_step;
+CREATE TABLE IF NOT EXISTS seambus_log (
+	topic         VARBINARY(255)  NOT NULL,
+	part          INT             NOT NULL,
+	position      BIGINT          NOT NULL,
+	message_uuid  VARBINARY(1024) NOT NULL,
+	partition_key VARBINARY(255)  NOT NULL,
+	metadata      MEDIUMBLOB      NOT NULL,
+	payload       LONGBLOB        NOT NULL,
+	published_at  DATETIME(6)     NOT NULL,
+	PRIMARY KEY (topic, part, position)
+) ENGINE = InnoDB DEFAULT CHARSET = utf8mb4 COLLATE = utf8mb4_bin;
+CREATE TABLE IF NOT EXISTS seambus_log_partitions (
+	topic VARBINARY(255) NOT NULL,
+	part  INT            NOT NULL,
+	next  BIGINT         NOT NULL DEFAULT 0,
+	PRIMARY KEY (topic, part)
+) ENGINE = InnoDB DEFAULT CHARSET = utf8mb4 COLLATE = utf8mb4_bin;
+CREATE TABLE IF NOT EXISTS seambus_log_groups (
+	topic   VARBINARY(255) NOT NULL,
+	grp     VARBINARY(255) NOT NULL,
+	changes BIGINT         NOT NULL DEFAULT 0,
+	seen_at DATETIME(6)    NOT NULL,
+	PRIMARY KEY (topic, grp)
+) ENGINE = InnoDB DEFAULT CHARSET = utf8mb4 COLLATE = utf8mb4_bin;
+CREATE TABLE IF NOT EXISTS seambus_log_positions (
+	topic    VARBINARY(255) NOT NULL,
+	grp      VARBINARY(255) NOT NULL,
+	part     INT            NOT NULL,
+	position BIGINT         NOT NULL,
+	owner    VARBINARY(64)  NOT NULL DEFAULT '',
+	token    BIGINT         NOT NULL DEFAULT 0,
+	PRIMARY KEY (topic, grp, part)
+) ENGINE = InnoDB DEFAULT CHARSET = utf8mb4 COLLATE = utf8mb4_bin;
+CREATE TABLE IF NOT EXISTS seambus_log_members (
+	topic      VARBINARY(255) NOT NULL,
+	grp        VARBINARY(255) NOT NULL,
+	member     VARBINARY(64)  NOT NULL,
+	expires_at DATETIME(6)    NOT NULL,
+	PRIMARY KEY (topic, grp, member)
+) ENGINE = InnoDB DEFAULT CHARSET = utf8mb4 COLLATE = utf8mb4_bin;
+SET @seambus_step = IF(EXISTS (SELECT 1 FROM information_schema.columns WHERE table_schema = database()
+	AND table_name = 'seambus_log_groups' AND column_name = 'retention'), 'DO 0', 'ALTER TABLE seambus_log_groups
+	ADD COLUMN retention BIGINT');
+PREPARE seambus_step FROM @seambus_step;
+EXECUTE seambus_step;
+DEALLOCATE PREPARE seambus_step;
+CREATE TABLE seambus_migrations (set_name VARCHAR(64) NOT NULL, version INTEGER NOT NULL, name VARCHAR(255) NOT NULL,
+	applied_at DATETIME(6) NOT NULL DEFAULT (UTC_TIMESTAMP(6)), PRIMARY KEY (set_name, version));
+DELETE FROM seambus_migrations;
+INSERT INTO seambus_migrations (set_name, version, name, applied_at) VALUES ('inbox', '1', '0001_init', '2027-01-08 17:00:39.999542');
+INSERT INTO seambus_migrations (set_name, version, name, applied_at) VALUES ('inbox', '2', '0002_lists', '2027-01-08 17:00:40.175579');
+INSERT INTO seambus_migrations (set_name, version, name, applied_at) VALUES ('inbox', '3', '0003_order', '2027-01-08 17:00:40.243891');
+INSERT INTO seambus_migrations (set_name, version, name, applied_at) VALUES ('inbox', '4', '0004_topics', '2027-01-08 17:00:40.265165');
+INSERT INTO seambus_migrations (set_name, version, name, applied_at) VALUES ('inbox', '5', '0005_causes', '2027-01-08 17:00:40.356212');
+INSERT INTO seambus_migrations (set_name, version, name, applied_at) VALUES ('inbox', '6', '0006_notes', '2027-01-08 17:00:40.368106');
+INSERT INTO seambus_migrations (set_name, version, name, applied_at) VALUES ('inbox', '7', '0007_pauses', '2027-01-08 17:00:40.390990');
+INSERT INTO seambus_migrations (set_name, version, name, applied_at) VALUES ('inbox', '8', '0008_backfills', '2027-01-08 17:00:40.435513');
+INSERT INTO seambus_migrations (set_name, version, name, applied_at) VALUES ('inbox', '9', '0009_groups', '2027-01-08 17:00:40.483623');
+INSERT INTO seambus_migrations (set_name, version, name, applied_at) VALUES ('inbox', '10', '0010_retentions', '2027-01-08 17:00:40.506668');
+INSERT INTO seambus_migrations (set_name, version, name, applied_at) VALUES ('inbox', '11', '0011_rates', '2027-01-08 17:00:40.519744');
+INSERT INTO seambus_migrations (set_name, version, name, applied_at) VALUES ('inbox', '12', '0012_stale', '2027-01-08 17:00:40.570094');
+INSERT INTO seambus_migrations (set_name, version, name, applied_at) VALUES ('inbox', '13', '0013_waiting', '2027-01-08 17:00:40.606157');
+INSERT INTO seambus_migrations (set_name, version, name, applied_at) VALUES ('inbox', '14', '0014_members', '2027-01-08 17:00:40.622856');
+INSERT INTO seambus_migrations (set_name, version, name, applied_at) VALUES ('inbox', '15', '0015_sagas', '2027-01-08 17:00:40.633470');
+INSERT INTO seambus_migrations (set_name, version, name, applied_at) VALUES ('inbox', '16', '0016_repairs', '2027-01-08 17:00:40.671864');
+INSERT INTO seambus_migrations (set_name, version, name, applied_at) VALUES ('inbox', '17', '0017_routes', '2027-01-08 17:00:40.707651');
+INSERT INTO seambus_migrations (set_name, version, name, applied_at) VALUES ('inbox', '18', '0018_checksums', '2027-01-08 17:00:40.729479');
+INSERT INTO seambus_migrations (set_name, version, name, applied_at) VALUES ('inbox', '19', '0019_routers', '2027-01-08 17:00:40.759161');
+INSERT INTO seambus_migrations (set_name, version, name, applied_at) VALUES ('inbox', '20', '0020_keys', '2027-01-08 17:00:40.776838');
+INSERT INTO seambus_migrations (set_name, version, name, applied_at) VALUES ('inbox', '21', '0021_searches', '2027-01-08 17:00:40.838614');
+INSERT INTO seambus_migrations (set_name, version, name, applied_at) VALUES ('log', '1', '0001_init', '2027-01-08 17:00:39.410840');
+INSERT INTO seambus_migrations (set_name, version, name, applied_at) VALUES ('log', '2', '0002_retention', '2027-01-08 17:00:39.443701');
+INSERT INTO seambus_migrations (set_name, version, name, applied_at) VALUES ('outbox', '1', '0001_init', '2027-01-08 17:00:39.568754');
+INSERT INTO seambus_migrations (set_name, version, name, applied_at) VALUES ('outbox', '2', '0002_topics', '2027-01-08 17:00:39.621251');
+INSERT INTO seambus_migrations (set_name, version, name, applied_at) VALUES ('outbox', '3', '0003_scheduled', '2027-01-08 17:00:39.645409');
+INSERT INTO seambus_migrations (set_name, version, name, applied_at) VALUES ('outbox', '4', '0004_audit', '2027-01-08 17:00:39.706466');
+INSERT INTO seambus_migrations (set_name, version, name, applied_at) VALUES ('outbox', '5', '0005_retentions', '2027-01-08 17:00:39.735676');
+INSERT INTO seambus_migrations (set_name, version, name, applied_at) VALUES ('outbox', '6', '0006_routes', '2027-01-08 17:00:39.754801');
+INSERT INTO seambus_migrations (set_name, version, name, applied_at) VALUES ('outbox', '7', '0007_searches', '2027-01-08 17:00:39.808114');
+DELETE FROM seambus_inbox;
+INSERT INTO seambus_inbox (seq, grp, source, event_id, topic, partition_key, handled_at, stale, place, checksum, returned) VALUES ('1', 'billing', 'plain', 'a-1', 'plain', 'a', '2027-01-08 17:00:41.328705', '0', '0', '6433060447', NULL);
+INSERT INTO seambus_inbox (seq, grp, source, event_id, topic, partition_key, handled_at, stale, place, checksum, returned) VALUES ('2', 'mail', 'plain', 'a-1', 'plain', 'a', '2027-01-08 17:00:42.461171', '0', '0', '6433060447', NULL);
+INSERT INTO seambus_inbox (seq, grp, source, event_id, topic, partition_key, handled_at, stale, place, checksum, returned) VALUES ('3', 'mail', 'plain', 'a-2', 'plain', 'a', '2027-01-08 17:00:44.273697', '0', '0', '5563162310', NULL);
+INSERT INTO seambus_inbox (seq, grp, source, event_id, topic, partition_key, handled_at, stale, place, checksum, returned) VALUES ('4', 'mail', 'plain', 'a-3', 'plain', 'a', '2027-01-08 17:00:44.301087', '0', '0', '5774870193', NULL);
+INSERT INTO seambus_inbox (seq, grp, source, event_id, topic, partition_key, handled_at, stale, place, checksum, returned) VALUES ('6', 'mail', 'plain', 'a-4', 'plain', 'a', '2027-01-08 17:00:46.186006', '0', '0', '4871180276', NULL);
+INSERT INTO seambus_inbox (seq, grp, source, event_id, topic, partition_key, handled_at, stale, place, checksum, returned) VALUES ('7', 'mail', 'plain', 'a-5', 'plain', 'a', '2027-01-08 17:00:46.226369', '0', '0', '5133490051', NULL);
+ALTER TABLE seambus_inbox AUTO_INCREMENT = 8;
+DELETE FROM seambus_versions;
+DELETE FROM seambus_attempts;
+DELETE FROM seambus_parked;
+ALTER TABLE seambus_parked AUTO_INCREMENT = 1;
+DELETE FROM seambus_held;
+DELETE FROM seambus_audit;
+INSERT INTO seambus_audit (seq, at, who, why, action, grp, topic, partition_key, source, event_id, detail) VALUES ('1', '2027-01-08 17:00:46.347132', 'seambus', 'a copy was skipped in a change of broker', 'skip copy', 'billing', 'plain', 'old', 'plain', 'old-1', '');
+ALTER TABLE seambus_audit AUTO_INCREMENT = 2;
+DELETE FROM seambus_notes;
+DELETE FROM seambus_pauses;
+DELETE FROM seambus_backfills;
+DELETE FROM seambus_retentions;
+INSERT INTO seambus_retentions (grp, topic, ids, dead, discarded, expire_versions, swept_seq, swept_at, began_at, kept_from, types, stale) VALUES ('billing', 'plain', '1577404800000000000', '0', '1576800000000000000', '0', '0', '0', '1799427641271734', '0', '{"ignored":{"":false,"note":false,"revision":false},"broker":"sql","reading":{"reached":1799427643501024}}', '1576800000000000000');
+INSERT INTO seambus_retentions (grp, topic, ids, dead, discarded, expire_versions, swept_seq, swept_at, began_at, kept_from, types, stale) VALUES ('mail', 'plain', '1577404800000000000', '0', '1576800000000000000', '0', '0', '0', '1799427642439780', '0', '{"ignored":{"":false,"note":false,"revision":false},"broker":"sql","reading":{"reached":1799427646274212}}', '1576800000000000000');
+DELETE FROM seambus_past_keys;
+DELETE FROM seambus_rates;
+INSERT INTO seambus_rates (grp, revision, shares) VALUES ('c4ab8bb5e3c16b936238a0bb0f75396a/failing', '4', '{}');
+INSERT INTO seambus_rates (grp, revision, shares) VALUES ('e43e46ce2090d07f173124228ecdaa50/failing', '6', '{}');
+DELETE FROM seambus_members;
+DELETE FROM seambus_sagas;
+DELETE FROM seambus_routes;
+INSERT INTO seambus_routes (grp, topic, revision, progress) VALUES ('billing', 'plain', '3', '{"transport":"new","from":"old","since":1799427641271734,"entered":1799427645633911,"resumed":1799427645652565,"closed":[{"from":"old","to":"new","began":1799427643971892,"follows":true}]}');
+INSERT INTO seambus_routes (grp, topic, revision, progress) VALUES ('mail', 'plain', '7', '{"transport":"new","from":"old","since":1799427642439780,"entered":1799427644172158,"resumed":1799427644179196,"left":true,"left_until":1799427675976512,"passed":1799427645351754,"open":[{"from":"old","to":"new","began":1799427643971892,"follows":true}],"ended":[{"from":"old","to":"new","began":1799427643971892,"follows":true,"since":1799427644172158}]}');
+DELETE FROM seambus_handlers;
+DELETE FROM seambus_outbox;
+INSERT INTO seambus_outbox (seq, event_id, source, topic, type, schema_version, content_type, partition_key, aggregate_version, payload, metadata, created_at, available_at, last_attempt_at, published_at, replayed_at, attempts, error_class, last_error, generation, shard, state, blocked_key) VALUES ('1', 'a-1', 'plain', 'plain', 'note', '', 'application/json', 'a', NULL, '{"key":"a","n":1}', '', '2027-01-08 17:00:40.850653', NULL, '2027-01-08 17:00:40.948300', '2027-01-08 17:00:40.948300', NULL, '1', '', '', '0', '720', '3', NULL);
+INSERT INTO seambus_outbox (seq, event_id, source, topic, type, schema_version, content_type, partition_key, aggregate_version, payload, metadata, created_at, available_at, last_attempt_at, published_at, replayed_at, attempts, error_class, last_error, generation, shard, state, blocked_key) VALUES ('2', 'a-2', 'plain', 'plain', 'note', '', 'application/json', 'a', NULL, '{"key":"a","n":2}', '', '2027-01-08 17:00:43.557677', NULL, '2027-01-08 17:00:43.717996', '2027-01-08 17:00:43.717996', NULL, '1', '', '', '0', '720', '3', NULL);
+INSERT INTO seambus_outbox (seq, event_id, source, topic, type, schema_version, content_type, partition_key, aggregate_version, payload, metadata, created_at, available_at, last_attempt_at, published_at, replayed_at, attempts, error_class, last_error, generation, shard, state, blocked_key) VALUES ('3', 'a-3', 'plain', 'plain', 'note', '', 'application/json', 'a', NULL, '{"key":"a","n":3}', '', '2027-01-08 17:00:43.947032', NULL, '2027-01-08 17:00:44.105760', '2027-01-08 17:00:44.105760', NULL, '1', '', '', '0', '720', '3', NULL);
+INSERT INTO seambus_outbox (seq, event_id, source, topic, type, schema_version, content_type, partition_key, aggregate_version, payload, metadata, created_at, available_at, last_attempt_at, published_at, replayed_at, attempts, error_class, last_error, generation, shard, state, blocked_key) VALUES ('4', 'a-4', 'plain', 'plain', 'note', '', 'application/json', 'a', NULL, '{"key":"a","n":4}', '', '2027-01-08 17:00:45.725401', NULL, '2027-01-08 17:00:45.761403', '2027-01-08 17:00:45.761403', NULL, '1', '', '', '0', '720', '3', NULL);
+INSERT INTO seambus_outbox (seq, event_id, source, topic, type, schema_version, content_type, partition_key, aggregate_version, payload, metadata, created_at, available_at, last_attempt_at, published_at, replayed_at, attempts, error_class, last_error, generation, shard, state, blocked_key) VALUES ('5', 'a-5', 'plain', 'plain', 'note', '', 'application/json', 'a', NULL, '{"key":"a","n":5}', '', '2027-01-08 17:00:45.771890', NULL, '2027-01-08 17:00:45.913448', '2027-01-08 17:00:45.913448', NULL, '1', '', '', '0', '720', '3', NULL);
+ALTER TABLE seambus_outbox AUTO_INCREMENT = 6;
+DELETE FROM seambus_outbox_leases;
+INSERT INTO seambus_outbox_leases (range_id, owner, token, expires_at) VALUES ('0', '', '5', NULL);
+INSERT INTO seambus_outbox_leases (range_id, owner, token, expires_at) VALUES ('1', '', '5', NULL);
+INSERT INTO seambus_outbox_leases (range_id, owner, token, expires_at) VALUES ('2', '', '5', NULL);
+INSERT INTO seambus_outbox_leases (range_id, owner, token, expires_at) VALUES ('3', '', '5', NULL);
+INSERT INTO seambus_outbox_leases (range_id, owner, token, expires_at) VALUES ('4', '', '5', NULL);
+INSERT INTO seambus_outbox_leases (range_id, owner, token, expires_at) VALUES ('5', '', '5', NULL);
+INSERT INTO seambus_outbox_leases (range_id, owner, token, expires_at) VALUES ('6', '', '5', NULL);
+INSERT INTO seambus_outbox_leases (range_id, owner, token, expires_at) VALUES ('7', '', '5', NULL);
+INSERT INTO seambus_outbox_leases (range_id, owner, token, expires_at) VALUES ('8', '', '5', NULL);
+INSERT INTO seambus_outbox_leases (range_id, owner, token, expires_at) VALUES ('9', '', '5', NULL);
+INSERT INTO seambus_outbox_leases (range_id, owner, token, expires_at) VALUES ('10', '', '5', NULL);
+INSERT INTO seambus_outbox_leases (range_id, owner, token, expires_at) VALUES ('11', '', '5', NULL);
+INSERT INTO seambus_outbox_leases (range_id, owner, token, expires_at) VALUES ('12', '', '5', NULL);
+INSERT INTO seambus_outbox_leases (range_id, owner, token, expires_at) VALUES ('13', '', '5', NULL);
+INSERT INTO seambus_outbox_leases (range_id, owner, token, expires_at) VALUES ('14', '', '5', NULL);
+INSERT INTO seambus_outbox_leases (range_id, owner, token, expires_at) VALUES ('15', '', '5', NULL);
+DELETE FROM seambus_outbox_relays;
+DELETE FROM seambus_outbox_locks;
+INSERT INTO seambus_outbox_locks (name, changes) VALUES ('operator', '0');
+INSERT INTO seambus_outbox_locks (name, changes) VALUES ('sweep', '0');
+DELETE FROM seambus_outbox_audit;
+ALTER TABLE seambus_outbox_audit AUTO_INCREMENT = 1;
+DELETE FROM seambus_outbox_scheduled;
+ALTER TABLE seambus_outbox_scheduled AUTO_INCREMENT = 1;
+DELETE FROM seambus_outbox_retentions;
+INSERT INTO seambus_outbox_retentions (source, retention, runs_until) VALUES ('', '1576800000000000000', '1799427658871753');
+DELETE FROM seambus_outbox_routes;
+INSERT INTO seambus_outbox_routes (topic, token, plan) VALUES ('', '5', '{"broker":"sql"}');
+INSERT INTO seambus_outbox_routes (topic, token, plan) VALUES ('plain', '5', '{"transport":"new","change":{"from":"old","to":"new","began":1799427643971892,"follows":true}}');
+DELETE FROM seambus_log;
+INSERT INTO seambus_log (topic, part, position, message_uuid, partition_key, metadata, payload, published_at) VALUES ('plain', '0', '0', 'a-1', 'a', '{"ce_correlationid":"a-1","ce_id":"a-1","ce_partitionkey":"a","ce_source":"plain","ce_specversion":"1.0","ce_subject":"a","ce_time":"2027-01-08T17:00:40.850653Z","ce_type":"note","content-type":"application/json"}', '{"key":"a","n":1}', '2027-01-08 17:00:40.931642');
+INSERT INTO seambus_log (topic, part, position, message_uuid, partition_key, metadata, payload, published_at) VALUES ('plain', '0', '1', 'a-2', 'a', '{"ce_correlationid":"a-2","ce_id":"a-2","ce_partitionkey":"a","ce_source":"plain","ce_specversion":"1.0","ce_subject":"a","ce_time":"2027-01-08T17:00:43.557677Z","ce_type":"note","content-type":"application/json"}', '{"key":"a","n":2}', '2027-01-08 17:00:43.655670');
+INSERT INTO seambus_log (topic, part, position, message_uuid, partition_key, metadata, payload, published_at) VALUES ('plain', '0', '2', 'a-3', 'a', '{"ce_correlationid":"a-3","ce_id":"a-3","ce_partitionkey":"a","ce_source":"plain","ce_specversion":"1.0","ce_subject":"a","ce_time":"2027-01-08T17:00:43.947032Z","ce_type":"note","content-type":"application/json","seambus_swap":"old new 1799427643971892 true old 1799427643992"}', '{"key":"a","n":3}', '2027-01-08 17:00:44.010891');
+INSERT INTO seambus_log (topic, part, position, message_uuid, partition_key, metadata, payload, published_at) VALUES ('plain', '0', '3', 'a-4', 'a', '{"ce_correlationid":"a-4","ce_id":"a-4","ce_partitionkey":"a","ce_source":"plain","ce_specversion":"1.0","ce_subject":"a","ce_time":"2027-01-08T17:00:45.725401Z","ce_type":"note","content-type":"application/json","seambus_swap":"old new 1799427643971892 true old 1799427645744"}', '{"key":"a","n":4}', '2027-01-08 17:00:45.747440');
+DELETE FROM seambus_log_partitions;
+INSERT INTO seambus_log_partitions (topic, part, next) VALUES ('nothing', '0', '0');
+INSERT INTO seambus_log_partitions (topic, part, next) VALUES ('nothing', '1', '0');
+INSERT INTO seambus_log_partitions (topic, part, next) VALUES ('nothing', '2', '0');
+INSERT INTO seambus_log_partitions (topic, part, next) VALUES ('nothing', '3', '0');
+INSERT INTO seambus_log_partitions (topic, part, next) VALUES ('plain', '0', '4');
+INSERT INTO seambus_log_partitions (topic, part, next) VALUES ('plain', '1', '0');
+INSERT INTO seambus_log_partitions (topic, part, next) VALUES ('plain', '2', '0');
+INSERT INTO seambus_log_partitions (topic, part, next) VALUES ('plain', '3', '0');
+DELETE FROM seambus_log_groups;
+INSERT INTO seambus_log_groups (topic, grp, changes, seen_at, retention) VALUES ('nothing', 'billing', '2', '2027-01-08 17:00:45.721701', '1576800000000000');
+INSERT INTO seambus_log_groups (topic, grp, changes, seen_at, retention) VALUES ('plain', 'billing', '2', '2027-01-08 17:00:42.374652', '1576800000000000');
+INSERT INTO seambus_log_groups (topic, grp, changes, seen_at, retention) VALUES ('plain', 'mail', '4', '2027-01-08 17:00:45.418967', '1576800000000000');
+DELETE FROM seambus_log_positions;
+INSERT INTO seambus_log_positions (topic, grp, part, position, owner, token) VALUES ('nothing', 'billing', '0', '0', '', '1');
+INSERT INTO seambus_log_positions (topic, grp, part, position, owner, token) VALUES ('nothing', 'billing', '1', '0', '', '1');
+INSERT INTO seambus_log_positions (topic, grp, part, position, owner, token) VALUES ('nothing', 'billing', '2', '0', '', '1');
+INSERT INTO seambus_log_positions (topic, grp, part, position, owner, token) VALUES ('nothing', 'billing', '3', '0', '', '1');
+INSERT INTO seambus_log_positions (topic, grp, part, position, owner, token) VALUES ('plain', 'billing', '0', '1', '', '1');
+INSERT INTO seambus_log_positions (topic, grp, part, position, owner, token) VALUES ('plain', 'billing', '1', '0', '', '1');
+INSERT INTO seambus_log_positions (topic, grp, part, position, owner, token) VALUES ('plain', 'billing', '2', '0', '', '1');
+INSERT INTO seambus_log_positions (topic, grp, part, position, owner, token) VALUES ('plain', 'billing', '3', '0', '', '1');
+INSERT INTO seambus_log_positions (topic, grp, part, position, owner, token) VALUES ('plain', 'mail', '0', '3', '', '2');
+INSERT INTO seambus_log_positions (topic, grp, part, position, owner, token) VALUES ('plain', 'mail', '1', '0', '', '2');
+INSERT INTO seambus_log_positions (topic, grp, part, position, owner, token) VALUES ('plain', 'mail', '2', '0', '', '2');
+INSERT INTO seambus_log_positions (topic, grp, part, position, owner, token) VALUES ('plain', 'mail', '3', '0', '', '2');
+DELETE FROM seambus_log_members;
+CREATE TABLE IF NOT EXISTS next_log (
+	topic         VARBINARY(255)  NOT NULL,
+	part          INT             NOT NULL,
+	position      BIGINT          NOT NULL,
+	message_uuid  VARBINARY(1024) NOT NULL,
+	partition_key VARBINARY(255)  NOT NULL,
+	metadata      MEDIUMBLOB      NOT NULL,
+	payload       LONGBLOB        NOT NULL,
+	published_at  DATETIME(6)     NOT NULL,
+	PRIMARY KEY (topic, part, position)
+) ENGINE = InnoDB DEFAULT CHARSET = utf8mb4 COLLATE = utf8mb4_bin;
+CREATE TABLE IF NOT EXISTS next_log_partitions (
+	topic VARBINARY(255) NOT NULL,
+	part  INT            NOT NULL,
+	next  BIGINT         NOT NULL DEFAULT 0,
+	PRIMARY KEY (topic, part)
+) ENGINE = InnoDB DEFAULT CHARSET = utf8mb4 COLLATE = utf8mb4_bin;
+CREATE TABLE IF NOT EXISTS next_log_groups (
+	topic   VARBINARY(255) NOT NULL,
+	grp     VARBINARY(255) NOT NULL,
+	changes BIGINT         NOT NULL DEFAULT 0,
+	seen_at DATETIME(6)    NOT NULL,
+	PRIMARY KEY (topic, grp)
+) ENGINE = InnoDB DEFAULT CHARSET = utf8mb4 COLLATE = utf8mb4_bin;
+CREATE TABLE IF NOT EXISTS next_log_positions (
+	topic    VARBINARY(255) NOT NULL,
+	grp      VARBINARY(255) NOT NULL,
+	part     INT            NOT NULL,
+	position BIGINT         NOT NULL,
+	owner    VARBINARY(64)  NOT NULL DEFAULT '',
+	token    BIGINT         NOT NULL DEFAULT 0,
+	PRIMARY KEY (topic, grp, part)
+) ENGINE = InnoDB DEFAULT CHARSET = utf8mb4 COLLATE = utf8mb4_bin;
+CREATE TABLE IF NOT EXISTS next_log_members (
+	topic      VARBINARY(255) NOT NULL,
+	grp        VARBINARY(255) NOT NULL,
+	member     VARBINARY(64)  NOT NULL,
+	expires_at DATETIME(6)    NOT NULL,
+	PRIMARY KEY (topic, grp, member)
+) ENGINE = InnoDB DEFAULT CHARSET = utf8mb4 COLLATE = utf8mb4_bin;
+SET @next_step = IF(EXISTS (SELECT 1 FROM information_schema.columns WHERE table_schema = database()
+	AND table_name = 'next_log_groups' AND column_name = 'retention'), 'DO 0', 'ALTER TABLE next_log_groups
+	ADD COLUMN retention BIGINT');
+PREPARE next_step FROM @next_step;
+EXECUTE next_step;
+DEALLOCATE PREPARE next_step;
+CREATE TABLE next_migrations (set_name VARCHAR(64) NOT NULL, version INTEGER NOT NULL, name VARCHAR(255) NOT NULL,
+	applied_at DATETIME(6) NOT NULL DEFAULT (UTC_TIMESTAMP(6)), PRIMARY KEY (set_name, version));
+DELETE FROM next_migrations;
+INSERT INTO next_migrations (set_name, version, name, applied_at) VALUES ('log', '1', '0001_init', '2027-01-08 17:00:43.867952');
+INSERT INTO next_migrations (set_name, version, name, applied_at) VALUES ('log', '2', '0002_retention', '2027-01-08 17:00:43.893242');
+DELETE FROM next_log;
+INSERT INTO next_log (topic, part, position, message_uuid, partition_key, metadata, payload, published_at) VALUES ('plain', '0', '0', 'a-3', 'a', '{"ce_correlationid":"a-3","ce_id":"a-3","ce_partitionkey":"a","ce_source":"plain","ce_specversion":"1.0","ce_subject":"a","ce_time":"2027-01-08T17:00:43.947032Z","ce_type":"note","content-type":"application/json","seambus_swap":"old new 1799427643971892 true new 1799427643992"}', '{"key":"a","n":3}', '2027-01-08 17:00:44.072823');
+INSERT INTO next_log (topic, part, position, message_uuid, partition_key, metadata, payload, published_at) VALUES ('plain', '0', '1', 'a-4', 'a', '{"ce_correlationid":"a-4","ce_id":"a-4","ce_partitionkey":"a","ce_source":"plain","ce_specversion":"1.0","ce_subject":"a","ce_time":"2027-01-08T17:00:45.725401Z","ce_type":"note","content-type":"application/json","seambus_swap":"old new 1799427643971892 true new 1799427645744"}', '{"key":"a","n":4}', '2027-01-08 17:00:45.753083');
+INSERT INTO next_log (topic, part, position, message_uuid, partition_key, metadata, payload, published_at) VALUES ('plain', '0', '2', 'a-5', 'a', '{"ce_correlationid":"a-5","ce_id":"a-5","ce_partitionkey":"a","ce_source":"plain","ce_specversion":"1.0","ce_subject":"a","ce_time":"2027-01-08T17:00:45.77189Z","ce_type":"note","content-type":"application/json","seambus_swap":"old new 1799427643971892 true only 1799427645889"}', '{"key":"a","n":5}', '2027-01-08 17:00:45.897010');
+DELETE FROM next_log_partitions;
+INSERT INTO next_log_partitions (topic, part, next) VALUES ('plain', '0', '3');
+INSERT INTO next_log_partitions (topic, part, next) VALUES ('plain', '1', '0');
+INSERT INTO next_log_partitions (topic, part, next) VALUES ('plain', '2', '0');
+INSERT INTO next_log_partitions (topic, part, next) VALUES ('plain', '3', '0');
+DELETE FROM next_log_groups;
+INSERT INTO next_log_groups (topic, grp, changes, seen_at, retention) VALUES ('plain', 'billing', '2', '2027-01-08 17:00:45.719601', '1576800000000000');
+INSERT INTO next_log_groups (topic, grp, changes, seen_at, retention) VALUES ('plain', 'mail', '4', '2027-01-08 17:00:46.255555', '1576800000000000');
+DELETE FROM next_log_positions;
+INSERT INTO next_log_positions (topic, grp, part, position, owner, token) VALUES ('plain', 'billing', '0', '0', '', '1');
+INSERT INTO next_log_positions (topic, grp, part, position, owner, token) VALUES ('plain', 'billing', '1', '0', '', '1');
+INSERT INTO next_log_positions (topic, grp, part, position, owner, token) VALUES ('plain', 'billing', '2', '0', '', '1');
+INSERT INTO next_log_positions (topic, grp, part, position, owner, token) VALUES ('plain', 'billing', '3', '0', '', '1');
+INSERT INTO next_log_positions (topic, grp, part, position, owner, token) VALUES ('plain', 'mail', '0', '3', '', '2');
+INSERT INTO next_log_positions (topic, grp, part, position, owner, token) VALUES ('plain', 'mail', '1', '0', '', '2');
+INSERT INTO next_log_positions (topic, grp, part, position, owner, token) VALUES ('plain', 'mail', '2', '0', '', '2');
+INSERT INTO next_log_positions (topic, grp, part, position, owner, token) VALUES ('plain', 'mail', '3', '0', '', '2');
+DELETE FROM next_log_members;
