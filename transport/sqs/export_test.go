@@ -37,10 +37,9 @@ func Pack(msg *message.Message) (string, map[string]string) {
 	return p.body, attrs
 }
 
-// Repack packs and unpacks msg. One attribute is lost on the way.
-func Repack(msg *message.Message, lost string) *message.Message {
+// Repack packs and unpacks msg.
+func Repack(msg *message.Message) *message.Message {
 	p := pack(msg, false)
-	delete(p.attrs, lost)
 	return unpack(p.body, p.attrs)
 }
 

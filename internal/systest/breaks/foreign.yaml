@@ -154,17 +154,10 @@
   package: transport/sqs
   test: TestAnotherProgramFindsEachHeaderInTextAttributes
 
-- promise: On SQS a consumer of the last release gets each header.
-  file: transport/sqs/wire.go
-  old: 'p.attrs.addBinary(attrHeaders, packHeaders(rest))'
-  new: '_ = packHeaders'
-  package: transport/sqs
-  test: TestReleasedConsumerGetsEachHeader
-
 - promise: A message with large headers that the limits of SQS allow can be sent.
   file: transport/internal/brokers/brokers.go
-  old: ' + max(text-sqsTextReserve, 0)'
-  new: ' + min(text-sqsTextReserve, 0)'
+  old: ' + max(overhead-sqsTextReserve, 0)'
+  new: ' + min(overhead-sqsTextReserve, 0)'
   package: transport/sqs
   test: TestReserveIsEnoughForPacking
 

@@ -44,17 +44,17 @@ func SQS(messageBytes int) transport.Capabilities {
 	}
 }
 
-// sqsTextReserve is the part of SQSPackingReserve for the headers that are also sent as one text. It is
-// enough for those of a usual event.
+// sqsTextReserve is the part of SQSPackingReserve that covers the URL encoding of headers that have
+// no attribute of their own. It is enough for a typical event.
 const sqsTextReserve = 768
 
-// sqsSize adds the part of that text which the reserve does not cover.
+// sqsSize returns the size of msg plus the encoding overhead that the reserve does not cover.
 func sqsSize(msg *message.Message) int {
-	text := 0
+	overhead := 0
 	for name, value := range msg.Metadata {
-		text += len(url.QueryEscape(name)) + len("=&") + len(url.QueryEscape(value))
+		overhead += len(url.QueryEscape(name)) + len("=&") + len(url.QueryEscape(value)) - len(name) - len(value)
 	}
-	return transport.Limits{}.Bytes(msg) + max(text-sqsTextReserve, 0)
+	return transport.Limits{}.Bytes(msg) + max(overhead-sqsTextReserve, 0)
 }
 
 // Kafka returns the capabilities of a cluster with this message limit, which includes metadata. By
