@@ -47,7 +47,7 @@ func (f FanIn) Begin(ctx context.Context, tx *sql.Tx, id string, parts int, dead
 	return true, f.Outbox.RecordAt(ctx, tx, Batches, deadline, BatchDeadline{id})
 }
 
-// PartDone must run in the handler of a part. The inbox makes it count once.
+// PartDone must be called from a job's handler, so that the inbox counts each job only once.
 func (f FanIn) PartDone(ctx context.Context, id string) error {
 	return f.update(ctx, id, `UPDATE batches SET missing = missing - 1, ended = (missing = 1)`)
 }

@@ -54,10 +54,10 @@ type Sender struct {
 
 func (s Sender) Register(b *bus.Bus) {
 	bus.Subscribe(b, Webhooks, "sender", bus.Call(s.send, nil), bus.WithTimeout(10*time.Second),
-		bus.WithRetry(middleware.RetryPolicy{MaxAttempts: 100})) // more than a day needs
+		bus.WithRetry(middleware.RetryPolicy{MaxAttempts: 100})) // enough attempts for more than a day
 }
 
-// send tries for a day. Permanent and RetryAfter return nil if the call has succeeded.
+// send retries for a day. Permanent and RetryAfter return nil if the call has succeeded.
 func (s Sender) send(ctx context.Context, e WebhookDue) (struct{}, error) {
 	err := s.Post(ctx, e)
 	env, _ := event.FromContext(ctx)

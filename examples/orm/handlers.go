@@ -19,7 +19,7 @@ type Copies struct {
 	Ent     *ent.Client
 }
 
-// InHandler returns a session of GORM that works in the handler's transaction.
+// InHandler returns a GORM session that uses the handler's transaction.
 func InHandler(ctx context.Context, db *gorm.DB) *gorm.DB {
 	session := db.WithContext(ctx)
 	session.Statement.ConnPool = inbox.Tx(ctx)

@@ -15,13 +15,13 @@ import (
 	"github.com/seambus/seambus/outbox/pgxoutbox"
 )
 
-// OrderPlaced says that a customer has placed an order.
+// OrderPlaced is recorded when a customer places an order.
 type OrderPlaced struct {
 	OrderID string `json:"orderId"`
 	Cents   int64  `json:"cents"`
 }
 
-// EventType is the event's name in messages.
+// EventType identifies the event type in messages.
 func (OrderPlaced) EventType() string { return "order.placed" }
 
 // PartitionKey keeps the events of one order in order.

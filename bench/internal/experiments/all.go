@@ -9,7 +9,7 @@ import (
 )
 
 // All returns every experiment, in the order of the run and of the report. The seconds are what a full
-// run needs on two cores. Each figure of the README needs at least nine rounds.
+// run needs on two cores. The README shows a figure of fewer than nine rounds only with its range.
 func All() []frame.Experiment {
 	plan := func(e frame.Experiment, rounds, seconds int) frame.Experiment {
 		e.Rounds, e.Time = rounds, time.Duration(seconds)*time.Second

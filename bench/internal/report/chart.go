@@ -5,7 +5,7 @@ import (
 	"fmt"
 )
 
-// chartFile is the chart of the README.
+// chartFile is the chart at the top of the report.
 const chartFile = "speed.svg"
 
 // bar is a side that the chart compares with River. ratio is the name of its figure relative to River.

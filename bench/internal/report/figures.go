@@ -73,6 +73,8 @@ var figures = withDistance(withReplicas(withRiver(map[string]figure{
 	"mariadb.handle": rate("wholepath-mariadb", ours),
 	"mariadb.each":   rate("wholepath-mariadb", oursEach),
 
+	"kafka.handle":           rate("wholepath-kafka", ours),
+	"kafka.watermill":        rate("wholepath-kafka", "watermill"),
 	"kafka.handle/watermill": rate("wholepath-kafka", ours).over("watermill"),
 	"kafka.writes/watermill": rate("wholepath-kafka", oursWrites).over("watermill"),
 
@@ -81,7 +83,6 @@ var figures = withDistance(withReplicas(withRiver(map[string]figure{
 	"calls.cpu.call":    {experiment: "wholepath-calls", side: oursCall, metric: frame.SessionCPU},
 
 	"writes/river SQL": rate("wholepath", oursWrites).over(riverSQL),
-	"river SQL/writes": rate("wholepath", riverSQL).over(oursWrites),
 
 	"trips.writes":    {experiment: "wholepath", side: oursWrites, metric: frame.Trips},
 	"trips.handle":    {experiment: "wholepath", side: ours, metric: frame.Trips},
@@ -106,6 +107,8 @@ var figures = withDistance(withReplicas(withRiver(map[string]figure{
 	"sqlite":      rate("wholepath-sqlite", ours),
 	"sqlite.each": rate("wholepath-sqlite", "seambus, Each"),
 	"large/river": rate("large-path", "seambus").over("river"),
+	"ten":         rate("ten-replicas", ours),
+	"ten.river":   rate("ten-replicas", river),
 	"ten/river":   rate("ten-replicas", ours).over(river),
 
 	"watch.watcher/handler": {experiment: "watch-latency", side: "watcher", by: "handler", metric: frame.P50},

@@ -78,7 +78,6 @@ func (r *Report) fill(name string) (text string, shown []figure, err error) {
 		"median": show(func(v frame.Spread) string { return number(v.Median) }),
 		"whole":  show(func(v frame.Spread) string { return fmt.Sprintf("%.0f", v.Median) }),
 		"tenths": show(func(v frame.Spread) string { return fmt.Sprintf("%.1f", v.Median) }),
-		"speed":  show(speed),
 	}).ParseFS(templates, "pages/"+name)
 	if err != nil {
 		return "", nil, err
@@ -86,17 +85,4 @@ func (r *Report) fill(name string) (text string, shown []figure, err error) {
 	var out bytes.Buffer
 	err = t.Execute(&out, r)
 	return out.String(), shown, err
-}
-
-// speed says a ratio of two rates in words. Two runs of the same code can differ by a tenth, and
-// rounds with different winners show no difference.
-func speed(ratio frame.Spread) string {
-	switch {
-	case ratio.Median > 1.1 && ratio.Min > 1:
-		return "faster than"
-	case ratio.Median < 0.9 && ratio.Max < 1:
-		return "slower than"
-	default:
-		return "about as fast as"
-	}
 }

@@ -42,27 +42,31 @@ func shownBy(t *testing.T, page string) []figure {
 	return shown
 }
 
-func TestReadmeAndItsChartHaveFiguresOfNineRounds(t *testing.T) {
+// A median of few rounds is noisy, so the README must not show it without its range.
+func TestReadmeShowsTheRangeOfFiguresWithFewerThanNineRounds(t *testing.T) {
 	t.Parallel()
-	shown := shownBy(t, "README.md")
-	for _, b := range bars {
-		shown = append(shown, figures[b.ratio])
+	r, err := Read(filepath.Join(root, "bench/results"), experiments.All())
+	if err != nil {
+		t.Fatal(err)
 	}
-	for _, e := range experiments.All() {
-		if e.Rounds < 9 && slices.ContainsFunc(shown, func(f figure) bool { return f.experiment == e.Name }) {
-			t.Errorf("%s has %d rounds", e.Name, e.Rounds)
+	text, shown, err := r.fill(pages["README.md"])
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, f := range shown {
+		if v := r.value(f); v.N < 9 && (v.N < 2 || !strings.Contains(text, spread(v))) {
+			t.Errorf("%+v has %d rounds, but the README does not show a range for it", f, v.N)
 		}
 	}
 }
 
-func TestReadmeSaysInWordsWhichSideIsFaster(t *testing.T) {
+func TestChartHasFiguresOfNineRounds(t *testing.T) {
 	t.Parallel()
-	for rate, want := range map[float64]string{88: "slower than", 92: "about as fast as", 108: "about as fast as", 112: "faster than"} {
-		measured := result(100, rate)
-		measured.Name, measured.Cases[0].Sides[0].Name, measured.Cases[0].Sides[1].Name = "wholepath", oursWrites, riverSQL
-		text, _, err := (&Report{Results: []frame.Result{measured}}).fill(pages["README.md"])
-		if err != nil || !strings.Contains(text, "River is "+want+" Seambus") {
-			t.Errorf("River has %v %% of the rate: error %v, or the text lacks %q:\n%s", rate, err, want, text)
+	for _, e := range experiments.All() {
+		for _, b := range bars {
+			if e.Rounds < 9 && figures[b.ratio].experiment == e.Name {
+				t.Errorf("%s has %d rounds", e.Name, e.Rounds)
+			}
 		}
 	}
 }

@@ -15,15 +15,15 @@ const tables = `
 	CREATE TABLE IF NOT EXISTS orders (id VARCHAR(64) PRIMARY KEY);
 	CREATE TABLE IF NOT EXISTS invoices (order_id VARCHAR(64))`
 
-// OrderPlaced says that a customer has placed an order.
+// OrderPlaced is recorded when a customer places an order.
 type OrderPlaced struct {
 	OrderID string `json:"orderId"`
 }
 
-// EventType is the event's name in messages.
+// EventType identifies the event type in messages.
 func (OrderPlaced) EventType() string { return "order.placed" }
 
-// PartitionKey is the event's key.
+// PartitionKey determines which events are handled in order.
 func (e OrderPlaced) PartitionKey() string { return e.OrderID }
 
 // Orders is the topic. It lists every event type that may be on it.

@@ -21,7 +21,7 @@ func TestPageOfHandlersShowsTestedCode(t *testing.T) {
 	doctest.Same(t, 4, "../../../../docs/guide/handlers.md", "handlers_test.go", "writes_test.go", "slow.yaml", "../../../../examples/jobs/export.go")
 }
 
-// Mailer confirms each order by mail.
+// Mailer sends a confirmation email for each order.
 type Mailer struct {
 	Send func(ctx context.Context, idempotencyKey, order string) (mailID string, err error)
 }

@@ -16,7 +16,7 @@ func PublishFor(ctx context.Context, b *bus.Bus, tenant string, e OrderPlaced) e
 	return b.Publish(event.WithHeader(ctx, "tenant", tenant), Orders, e)
 }
 
-// RegisterAudit keeps each event of the topic "orders" once, in the order of its key.
+// RegisterAudit stores each event of the "orders" topic exactly once, in order per key.
 func RegisterAudit(b *bus.Bus) {
 	bus.Subscribe(b, event.NewTopic("orders"), "audit", bus.OnAny(func(ctx context.Context, e *event.Envelope) error {
 		_, err := inbox.Tx(ctx).ExecContext(ctx, `INSERT INTO audit (id, type, tenant, payload) VALUES ($1, $2, $3, $4)`,

@@ -25,7 +25,7 @@ func WithCaller(ctx context.Context, tenant, user string) (context.Context, erro
 	return baggage.ContextWithBaggage(ctx, both), errors.Join(tenantErr, userErr, err)
 }
 
-// EnterTenant lets the rest of tx use the tables of the context's tenant.
+// EnterTenant switches the rest of tx to the schema of the tenant in ctx.
 func EnterTenant(ctx context.Context, tx pgx.Tx) error {
 	tenant := baggage.FromContext(ctx).Member("tenant").Value()
 	if tenant == "" {

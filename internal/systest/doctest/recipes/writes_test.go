@@ -68,7 +68,7 @@ func TestQueuedStatementsTakeEffectOnceAfterEveryCrash(t *testing.T) {
 	}, bustest.WithDatabase(d.Driver, d.DSN), bustest.WithPatience(2*time.Minute))
 }
 
-// queued lets the code of sqlc queue its statements.
+// queued makes sqlc's generated code queue its statements instead of executing them.
 type queued struct {
 	queries.DBTX // nil, so a query that reads panics
 

@@ -20,13 +20,13 @@ import (
 	"github.com/seambus/seambus/transport/sqs"
 )
 
-// Providers gives a service's constructors the app, its parts and its database.
+// Providers supplies the app, its components and its database to a service's constructors.
 var Providers = wire.NewSet(wireset.App, wireset.DBOf)
 
 // Injector builds a service: it registers the handlers of events, and returns the HTTP routes.
 type Injector func(context.Context, *seambus.App) (http.Handler, error)
 
-// Run builds a service, and runs it until ctx ends or the process gets SIGTERM or SIGINT.
+// Run builds a service and runs it until ctx is canceled or the process receives SIGTERM or SIGINT.
 func Run(ctx context.Context, address string, build Injector) error {
 	stopTracing, err := startTracing(ctx)
 	if err != nil {
