@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"sync/atomic"
 	"time"
 
 	"github.com/seambus/seambus/internal/broker"
@@ -23,8 +24,12 @@ const (
 	BeginWithNew
 )
 
-// WithBeginning sets with which event the group begins in the topic. The default is [BeginWithOldest].
-// The option acts only at the first start of a subscription, and never moves a position that the broker has.
+// WithBeginning sets with which event the group begins in the topic. The option acts only at the first
+// start of a subscription, and never moves a position that the broker has.
+//
+// Without it a group begins with the oldest event. But on sql, Kafka and NATS, its first start with an
+// inbox fails if an event has been waiting for it for over an hour, because a new or renamed group
+// would otherwise reprocess the topic's history. [BeginWithOldest] confirms that this is intended.
 //
 // With [BeginWithNew] the position is stored on the broker before [Bus.Ready]. It needs [WithInbox],
 // which remembers the first start. So the group skips nothing later: not after a change of broker, and
@@ -41,7 +46,7 @@ func WithBeginning(b Beginning) SubscribeOption {
 		if b != BeginWithOldest && b != BeginWithNew {
 			s.errs = append(s.errs, fmt.Errorf("beginning is %d, want bus.BeginWithOldest or bus.BeginWithNew", b))
 		}
-		s.beginning = b
+		s.beginning, s.beginningSet = b, true
 	}}
 }
 
@@ -57,11 +62,14 @@ type beginner struct {
 	inbox     consume.Attachment
 	log       *slog.Logger
 	move      *swap.Group
-	kept      []string // see keptGroups
-	label     string   // of the inbox; see package roster
-	first     bool     // the subscription had not run on this inbox before this start
+	service   string
+	label     string // see package roster
+	first     bool   // the subscription had not run on this inbox before this start
 	past      consume.Past
 	read      bool // past was read; once, because the inbox stores settings while the broker is away
+
+	backlogUnknown bool                  // see admit
+	conflict       atomic.Pointer[error] // see awaitOwnGroup; health checks read it concurrently
 }
 
 // prepare runs before each attempt to subscribe, and returns the label of the inbox. b may be nil.

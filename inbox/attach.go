@@ -77,15 +77,13 @@ func (internals) Attach(in *Inbox, topic string, cfg transport.SubscriberConfig,
 		Move: func(ctx context.Context, broker string) error {
 			return in.store.Subscriptions.SetBroker(ctx, sub, broker)
 		},
-		Predecessors: func(ctx context.Context, kept []string) ([]consume.Predecessor, error) {
-			inspector, err := store.NewInspector(in.db)
-			if err != nil {
-				return nil, err
-			}
-			return inspector.Predecessors(ctx, t.Service, sub, kept)
-		},
 		ID: func(ctx context.Context) (string, error) {
-			return dbschema.Of(in.store.Dialect).TablesID(ctx, in.db, dialect.SetInbox, dialect.DefaultPrefix)
+			for {
+				id, err := dbschema.Of(in.store.Dialect).InstanceID(ctx, in.db, dialect.SetInbox, dialect.DefaultPrefix)
+				if !in.probe.WaitOut(ctx, err, nil) || ctx.Err() != nil {
+					return id, err
+				}
+			}
 		},
 		Begin: func(ctx context.Context, began time.Time) error {
 			return in.store.Subscriptions.SetBeginning(ctx, sub, in.ownRetention(), t, began)

@@ -85,24 +85,7 @@ type renamedEvent struct{ Group string }
 func (renamedEvent) EventType() string    { return "order.placed" }
 func (renamedEvent) PartitionKey() string { return "41" }
 
-const checkWarnsOfRename = "would handle the events again that group mail has handled"
-
-func TestCheckWarnsOfARenamedGroupButNotOfAnotherServiceOrARetiredGroup(t *testing.T) {
-	t.Parallel()
-	r := newRenaming(t, dialecttest.SQLite(t))
-	r.run("shop", "mail")
-	for _, c := range []struct {
-		service, group, retired string
-		warns                   bool
-	}{{"billing", "invoices", "", false}, {"shop", "letters", "", true}, {"shop", "letters", "orders/mail", false}} {
-		text, err := os.ReadFile(r.file(c.service, c.group))
-		r.must(err)
-		code, out, errOut := call(t, "check", "--config", writeConfig(t, fmt.Sprintf("%sretired: [%s]\n", text, c.retired)))
-		if code != exitOK || strings.Contains(out, checkWarnsOfRename) != c.warns {
-			t.Errorf("check of %+v: exit %d: %s%s", c, code, out, errOut)
-		}
-	}
-}
+const checkWarnsOfRename = "the group is new"
 
 // renameStatements are those of the manual of v0.8.0. Teams may have them in their own scripts.
 const renameStatements = `UPDATE seambus_inbox      SET grp = 'letters' WHERE grp = 'mail';

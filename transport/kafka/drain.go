@@ -24,15 +24,10 @@ type balancer struct {
 	member *member
 }
 
-// JoinGroupMetadata appends the member's label. Clients and brokers ignore the bytes after the fields that they
-// know, because later versions of the protocol add fields there.
+// JoinGroupMetadata adds the draining partitions to those that the member owns, and leaves out the topics
+// that it stops reading or has handed over. It must append nothing to the known fields, because a sarama
+// group leader rejects trailing bytes.
 func (b balancer) JoinGroupMetadata(topics []string, assigned map[string][]int32, generation int32) []byte {
-	return append(b.metadata(topics, assigned, generation), b.member.label...)
-}
-
-// metadata adds the draining partitions to those that the member owns, and leaves out the topics that it
-// stops reading or has handed over.
-func (b balancer) metadata(topics []string, assigned map[string][]int32, generation int32) []byte {
 	b.member.joinsWith(topics)
 	encoded := b.GroupBalancer.JoinGroupMetadata(slices.DeleteFunc(slices.Clone(topics), b.member.withdraws), assigned, generation)
 	draining, meta := b.member.draining(), kmsg.NewConsumerMemberMetadata()

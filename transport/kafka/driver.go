@@ -22,7 +22,7 @@ type Settings struct {
 	TLS             *TLSSettings      `config:"tls" off:"NoTLS" doc:"Connect with TLS. true trusts the system's certificate authorities. The SASL mechanisms plain and oauthbearer need this key; false lets them send the password or token in clear text. Default: no TLS."`
 	SASL            *SASLSettings     `config:"sasl" doc:"SASL authentication. Default: none."`
 	ProtocolVersion string            `config:"protocol_version" doc:"Newest Kafka release whose protocol is used, for example 2.8. Default: the newest that both sides support."`
-	ClientID        string            `config:"client_id" doc:"Names this process in the broker's logs and quotas."`
+	ClientID        string            `config:"client_id" doc:"Names this process in the broker's logs and quotas. A consumer with an inbox appends -inbox and 12 hex digits, which identify the inbox and the service."`
 	InstanceID      string            `config:"instance_id" doc:"Makes this process a static member of its groups. Each process of a group needs its own value, and must keep it after a restart."`
 	Create          *TopicSettings    `config:"create" doc:"Create missing topics with these settings. Default: a missing topic is an error."`
 	RequiredTopics  []string          `config:"required_topics" doc:"Topics that must exist and be writable at the start, for example those that an outbox publishes to."`

@@ -11,9 +11,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
-	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/seambus/seambus/internal/flow/clock"
+	"github.com/seambus/seambus/internal/flow/roster"
 	"github.com/seambus/seambus/transport"
 	"github.com/seambus/seambus/transport/internal/brokers"
 )
@@ -113,43 +112,34 @@ func (t *kafkaTransport) describeMembers(ctx context.Context, group string) (kad
 	return groups[group], nil
 }
 
-// Members returns the metadata with which each member of the topic has joined; see package roster. Kafka has it
-// only between two rebalances, and a new cluster has no coordinator yet. Members waits for at most requestTimeout.
+// Members returns the client ID of each member that reads the topic; see package roster.
 func (t *kafkaTransport) Members(ctx context.Context, topic, group string) (found []string, _ error) {
-	var described kmsg.DescribeGroupsResponseGroup
-	describe := func() error {
-		req := kmsg.DescribeGroupsRequest{Groups: []string{t.cfg.names().Group(group)}}
-		resp, err := req.RequestWith(ctx, t.client)
-		if err != nil || len(resp.Groups) == 0 {
+	var described kadm.DescribedGroup
+	err := t.reach(ctx, func() error {
+		ctx, cancel := context.WithTimeout(ctx, requestTimeout)
+		defer cancel()
+		return persist(ctx, 0, func() (err error) { // a new cluster has no coordinator yet
+			described, err = t.describeMembers(ctx, t.cfg.names().Group(group))
 			return err
-		}
-		described = resp.Groups[0]
-		return kerr.ErrorForCode(described.ErrorCode)
+		})
+	})
+	if err != nil {
+		return nil, fmt.Errorf("kafka: list the members of %q: %w", group, err)
 	}
-	for end := time.Now().Add(requestTimeout); ; {
-		err := t.reach(ctx, describe)
-		unsettled := kerr.IsRetriable(err) || err == nil && described.State != stable && len(described.Members) > 0
-		if !unsettled || time.Now().After(end) {
-			if err != nil && !errors.Is(err, kerr.GroupIDNotFound) {
-				return nil, fmt.Errorf("kafka: list the members of %q: %w", group, err)
-			}
-			break
-		}
-		if !clock.Sleep(ctx, rebalanceCheck) {
-			return nil, ctx.Err()
-		}
-	}
+	rebalancing := described.State != stable && len(described.Members) > 0
 	for _, m := range described.Members {
-		var joined kmsg.ConsumerMemberMetadata
-		if joined.ReadFrom(m.ProtocolMetadata) == nil && slices.Contains(joined.Topics, t.cfg.names().Topic(topic)) {
-			found = append(found, string(m.ProtocolMetadata))
+		if joined, ok := m.Join.AsConsumer(); rebalancing || ok && slices.Contains(joined.Topics, t.cfg.names().Topic(topic)) {
+			found = append(found, m.ClientID)
 		}
+	}
+	if rebalancing {
+		return found, roster.ErrRebalancing
 	}
 	return found, nil
 }
 
-// rebalanceCheck is how often Members asks whether a rebalance has ended.
-const rebalanceCheck = 100 * time.Millisecond
+// SessionTimeout returns how long a killed member stays in its group; see package roster.
+func (t *kafkaTransport) SessionTimeout() time.Duration { return t.cfg.SessionTimeout }
 
 // timesAt returns the times of the records at these offsets. It empties next.
 func (t *kafkaTransport) timesAt(ctx context.Context, topic string, next map[int32]kgo.Offset) (map[int32]time.Time, error) {

@@ -130,6 +130,9 @@ func (t *natsTransport) Members(ctx context.Context, topic, group string) ([]str
 	return slices.Collect(maps.Keys(g.Members)), nil
 }
 
+// SessionTimeout returns how long a killed member stays in its group.
+func (t *natsTransport) SessionTimeout() time.Duration { return t.settings.Lease }
+
 // Lag returns the number of messages that a group has not finished; see [transport.Lagger].
 func (t *natsTransport) Lag(ctx context.Context, topic, group string) (int64, error) {
 	state, err := t.Inspect(ctx, topic, group)

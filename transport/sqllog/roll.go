@@ -54,6 +54,9 @@ func (t *Transport) Members(ctx context.Context, topic, group string) ([]string,
 	return slices.DeleteFunc(names, func(name string) bool { return strings.HasSuffix(name, stopMark) }), nil
 }
 
+// SessionTimeout returns how long [Transport.Members] lists a member that was killed.
+func (t *Transport) SessionTimeout() time.Duration { return t.cfg.Lease }
+
 // nameWithLease returns a member's name. It has the length of the lease, because the members of a group may
 // have different ones, and the table has no column for it.
 func nameWithLease(id string, lease time.Duration) string {

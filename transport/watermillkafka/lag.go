@@ -87,11 +87,15 @@ func (c *cluster) backlogs(topic, group string) (all []backlog, err error) {
 		return nil, err
 	}
 	committed, err := admin.ListConsumerGroupOffsets(group, map[string][]int32{topic: partitions})
-	if err != nil {
+	isNew := errors.Is(err, sarama.ErrGroupIDNotFound) // such a group has committed nothing
+	if err != nil && !isNew {
 		return nil, err
 	}
 	for _, p := range partitions {
-		at := committed.GetBlock(topic, p)
+		at := &sarama.OffsetFetchResponseBlock{Offset: -1}
+		if !isNew {
+			at = committed.GetBlock(topic, p)
+		}
 		if at == nil {
 			return nil, sarama.ErrIncompleteResponse
 		}

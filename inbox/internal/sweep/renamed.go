@@ -8,8 +8,8 @@ import (
 	"github.com/seambus/seambus/internal/store/inboxstore"
 )
 
-// warnOfSuccessors warns of each new group of a plain router that may be a renamed one. A bus refuses to
-// start instead, but a router starts without asking the inbox. It must run before the retentions are stored.
+// warnOfSuccessors warns of each new group of a plain router that may be a renamed one. A bus checks
+// the backlog instead, but a router starts without asking the inbox. It must run before the retentions are stored.
 func (s *Sweeper) warnOfSuccessors(ctx context.Context, running []inboxstore.Subscription, stored map[inboxstore.Subscription]inboxstore.Retention) {
 	fresh := slices.DeleteFunc(slices.Clone(running), func(sub inboxstore.Subscription) bool {
 		_, known := stored[sub]
@@ -21,7 +21,7 @@ func (s *Sweeper) warnOfSuccessors(ctx context.Context, running []inboxstore.Sub
 	inspector, err := inboxstore.NewInspector(s.cfg.DB)
 	var found []inboxstore.Successor
 	if err == nil {
-		found, err = inspector.Successors(ctx, "", running)
+		found, err = inspector.Successors(ctx, running)
 	}
 	if err != nil && ctx.Err() == nil {
 		s.cfg.Log.Get().WarnContext(ctx, "new groups not compared with earlier ones", slog.Any("error", err))

@@ -3,6 +3,7 @@ package dbschema
 import (
 	"context"
 	"database/sql"
+	"fmt"
 
 	"github.com/seambus/seambus/internal/db/dbpool"
 )
@@ -19,4 +20,15 @@ FROM seambus_migrations WHERE set_name = $1 AND version = 1`, set).Scan(&id)
 		return "", err
 	}
 	return prefix + set + " " + id, nil
+}
+
+// InstanceID returns the database's name and the time of the set's first migration. Unlike
+// [Schema.TablesID], it survives a restart and a failover. A copy under another name has another ID.
+func (d Schema) InstanceID(ctx context.Context, db *sql.DB, set, prefix string) (string, error) {
+	var name string
+	var created int64
+	err := dbpool.NewRunner(db, d.Dialect, prefix).Within(dbpool.Patience).Row(ctx, db, `SELECT
+{sqlite (SELECT file FROM pragma_database_list WHERE name = 'main')}{postgres current_database()}{mysql hex(database())}, {micros applied_at}
+FROM seambus_migrations WHERE set_name = $1 AND version = 1`, set).Scan(&name, &created)
+	return fmt.Sprint(name, " ", created), err
 }

@@ -65,17 +65,17 @@
 
 - promise: A group does not start if a service with another inbox uses its name.
   file: internal/flow/roster/roster.go
-  old: other = other || found != own && found != ""
-  new: other = false
+  old: m = OtherService
+  new: m = SameInbox
   package: internal/systest/starts
   test: TestOnlyProcessesOfOneInboxShareANewGroup
 
-- promise: A renamed group does not start.
-  file: bus/admit.go
-  old: counted && state.Members > 0 ||
-  new: counted ||
+- promise: A renamed group does not reprocess old events.
+  file: internal/flow/newgroup/newgroup.go
+  old: return b.Oldest > MaxAge
+  new: return false
   package: internal/systest/starts
-  test: TestRenamedGroupDoesNotStart
+  test: TestRenamedGroupDoesNotReprocessOldEvents
 
 - promise: After a replaced transport a group handles nothing of the new broker.
   file: internal/swap/group.go

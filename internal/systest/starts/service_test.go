@@ -51,6 +51,12 @@ func fakeKafka(t *testing.T) string {
 	return "kafka://" + cluster.ListenAddrs()[0] + "?create.partitions=2"
 }
 
+// addressOf returns the address in a result of fakeKafka.
+func addressOf(link string) string {
+	address, _, _ := strings.Cut(strings.TrimPrefix(link, "kafka://"), "?")
+	return address
+}
+
 // onEachBroker runs a test on each broker that names the members of its groups.
 func onEachBroker(t *testing.T, test func(t *testing.T, link string)) {
 	t.Helper()

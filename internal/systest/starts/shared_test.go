@@ -10,7 +10,7 @@ import (
 	"github.com/seambus/seambus/transport"
 )
 
-const nameIsTaken = "a process with another inbox has a group of this name"
+const nameIsTaken = "a process with another inbox is a member of this group"
 
 func TestSecondServiceWithAGroupsNameDoesNotStart(t *testing.T) {
 	t.Parallel()
@@ -27,7 +27,57 @@ func TestSecondServiceWithAGroupsNameDoesNotStart(t *testing.T) {
 
 		first.stop() // now the handler may move
 		shipping.start("", "worker")
+		billing.wantRefusal(nameIsTaken, "", "worker") // a rollback
 	})
+}
+
+// copied returns the service with another database whose tables have the same creation time, as a copy has.
+func (s *service) copied() *service {
+	s.t.Helper()
+	preview := s.another(s.name)
+	var created string
+	must(s.t, s.main.Open(s.t).QueryRowContext(s.t.Context(), `SELECT applied_at FROM seambus_migrations WHERE set_name = 'inbox' AND version = 1`).Scan(&created))
+	preview.exec(`UPDATE seambus_migrations SET applied_at = ` + created)
+	return preview
+}
+
+func TestCopyOfTheDatabaseIsRefusedAfterASessionTimeout(t *testing.T) {
+	t.Parallel()
+	shop := newShop(t, sqlLink)
+	preview := shop.copied()
+	preview.serve("soup", "", "worker") // so the next start is not its first
+	shop.start("", "worker")
+	preview.transport += "&lease=100ms"
+	preview.wantRefusal("give a copy of the service, such as a preview, its own broker or prefix", "", "worker")
+	preview.transport = sqlLink + "&prefix=preview_"
+	preview.serve("pasta", "", "worker")
+	shop.want("worker")
+}
+
+// The member of the other inbox stands for one that was killed before its database was reset.
+func TestServiceIsUnreadyUntilItsMemberWithAnotherInboxHasLeft(t *testing.T) {
+	t.Parallel()
+	shop := newShop(t, fakeKafka(t)+"&session_timeout=5m")
+	old := shop.start("", "worker")
+	reset := shop.another("shop")
+	p := reset.launch("", "worker")
+	p.awaitProblem(nameIsTaken)
+	if problems := p.Bus().Health(t.Context()); !problems[0].Blocks {
+		t.Errorf("the process is ready: %v", problems)
+	}
+	old.stop()
+	must(t, p.started())
+	p.record("soup")
+	reset.await("worker", "soup")
+}
+
+func TestServicesShareAGroupNameOnDifferentKafkaTopics(t *testing.T) {
+	t.Parallel()
+	billing := newShop(t, fakeKafka(t))
+	billing.start("", "worker")
+	shipping := billing.another("shipping")
+	shipping.transport += "&topics.orders=parcels"
+	shipping.serve("soup", "", "worker")
 }
 
 func TestOfTwoServicesThatStartAtOnceAtMostOneGetsTheGroup(t *testing.T) {

@@ -1,0 +1,112 @@
+package bus
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/seambus/seambus/internal/db/dialect"
+	"github.com/seambus/seambus/internal/flow/roster"
+	"github.com/seambus/seambus/transport"
+)
+
+var (
+	errSharedGroup  = errors.New("a process with another inbox is a member of this group, so each inbox would receive only a part of the events")
+	errOtherService = fmt.Errorf("%w: give each service its own group; if the handler moves to this service, stop it in the other one first; "+
+		"a killed process counts until its session on the broker expires", errSharedGroup)
+	errOtherInbox = fmt.Errorf("%w: it belongs to the same service, so all its replicas must use one database; "+
+		"give a copy of the service, such as a preview, its own broker or prefix; if the database has moved, stop the old replicas first", errSharedGroup)
+)
+
+// membership is what the brokers of a topic report about the members of a group.
+type membership struct {
+	conflict error // a member uses another inbox
+	// rebalancing is true if that member may read only other topics.
+	rebalancing bool
+	// pending is true if a broker lists no member with this inbox.
+	pending bool
+}
+
+func (b *beginner) inspectMembers(ctx context.Context) (m membership, _ error) {
+	for _, broker := range b.transport.Listers(b.Topic.Name()) {
+		members, err := broker.Members(ctx, b.Topic.Name(), b.Group)
+		rebalancing := errors.Is(err, roster.ErrRebalancing)
+		if errors.Is(err, transport.ErrUnreachable) {
+			return m, err
+		} else if err != nil && !rebalancing { // for example a missing topic, which Subscribe creates or reports
+			continue
+		}
+		switch roster.Compare(members, b.label) {
+		case roster.OtherService:
+			return membership{conflict: errOtherService, rebalancing: rebalancing}, nil
+		case roster.OtherInbox:
+			return membership{conflict: errOtherInbox, rebalancing: rebalancing}, nil
+		case roster.Unlabeled:
+			m.pending = true
+		case roster.SameInbox:
+		}
+	}
+	return m, nil
+}
+
+// awaitOwnGroup returns an error if a member of the group uses another inbox. A member of the same
+// service may have been killed before its database was reset, so it gets one session timeout to
+// disappear. The process is not ready in the meantime.
+func (b *beginner) awaitOwnGroup(ctx context.Context) error {
+	var session time.Duration
+	for _, broker := range b.transport.Listers(b.Topic.Name()) {
+		session = max(session, roster.SessionTimeout(broker))
+	}
+	if session == 0 {
+		return nil
+	}
+	id, err := b.inbox.ID(ctx)
+	if dialect.TroubleOf(err).HidesTable() { // the member has no label then
+		return nil
+	} else if err != nil {
+		return fmt.Errorf("identify the inbox in seambus_migrations: %w", dialect.Explain(err))
+	}
+	b.label = roster.Label(id, b.service)
+
+	defer b.conflict.Store(nil)
+	var m membership
+	poll(ctx, session+session/10, func() bool {
+		m, err = b.inspectMembers(ctx)
+		if m.conflict == nil || errors.Is(m.conflict, errOtherService) && !m.rebalancing {
+			return true
+		}
+		if b.conflict.Swap(new(m.conflict)) == nil {
+			b.log.WarnContext(ctx, "subscription waits for a member with another inbox to leave", "timeout", session)
+		}
+		return false
+	})
+	return errors.Join(err, m.conflict)
+}
+
+// confirmOwnGroup compares the members again after this one has joined, because two services that
+// start at the same time have not seen each other before.
+func (b *beginner) confirmOwnGroup(ctx context.Context) error {
+	if b.label == "" {
+		return nil
+	}
+	var m membership
+	poll(ctx, confirmTimeout, func() bool {
+		var err error
+		m, err = b.inspectMembers(ctx)
+		return err != nil || !m.pending && !m.rebalancing
+	})
+	return m.conflict
+}
+
+// conflict returns an error while a subscription waits in awaitOwnGroup.
+func (o *opener) conflict() error {
+	for _, l := range o.late {
+		if m := l.members[0]; m.beginner != nil {
+			if err := m.beginner.conflict.Load(); err != nil {
+				return fmt.Errorf("subscription %s: %w", m.Name(), *err)
+			}
+		}
+	}
+	return nil
+}
