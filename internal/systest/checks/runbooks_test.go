@@ -50,3 +50,11 @@ func TestOnCallHasARowForEachProblemOfTheStatus(t *testing.T) {
 		t.Errorf("on-call.md has rows for %q, and problems.md lists %q", onCall, listed)
 	}
 }
+
+// captures returns the first group of each match. In the pattern, ^ and $ match at each line.
+func captures(pattern, text string) (all []string) {
+	for _, match := range regexp.MustCompile("(?m)"+pattern).FindAllStringSubmatch(text, -1) {
+		all = append(all, match[1])
+	}
+	return all
+}

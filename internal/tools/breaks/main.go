@@ -4,6 +4,7 @@
 //
 //	go run ./internal/tools/breaks              all entries
 //	go run ./internal/tools/breaks -run healthz those whose list, promise, file or test matches
+//	go run ./internal/tools/breaks -n           only check that each entry's line and test exist
 //
 // list.go reads the entries, gotest.go runs tests, and main.go judges their results.
 package main
@@ -31,9 +32,10 @@ func main() {
 	// A build with a break is mostly one chain of steps, and many tests wait. So one more package than
 	// processors fills the machine. The servers have connections for only a few.
 	parallel := flag.Int("p", min(runtime.GOMAXPROCS(0)+1, 6), "number of packages whose breaks are applied at once")
+	dryRun := flag.Bool("n", false, "only check that the line and the test of each entry still exist")
 	flag.Parse()
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)
-	err := checker{root: ".", parallel: max(*parallel, 1), grace: 30 * time.Second, out: log.New(os.Stdout, "", 0)}.run(ctx, *pattern)
+	err := checker{root: ".", parallel: max(*parallel, 1), grace: 30 * time.Second, dryRun: *dryRun, out: log.New(os.Stdout, "", 0)}.run(ctx, *pattern)
 	stop()
 	if err != nil {
 		fmt.Fprintf(os.Stderr, "\n%v\n", err)
@@ -44,7 +46,8 @@ func main() {
 // checker applies the breaks of one repository.
 type checker struct {
 	root     string
-	parallel int // packages at once
+	parallel int  // packages at once
+	dryRun   bool // validate the entries without applying them
 	// A broken test hangs if it needs grace longer than three times its time without the break.
 	grace time.Duration
 	out   *log.Logger // gets the verdict about each entry
@@ -72,6 +75,9 @@ func (c checker) run(ctx context.Context, pattern string) error {
 			continue
 		}
 		byPackage[e.Package] = append(byPackage[e.Package], e)
+	}
+	if c.dryRun {
+		return errors.Join(problems...)
 	}
 	if err := errors.Join(append(problems, c.runPackages(ctx, byPackage), ctx.Err())...); err != nil {
 		return err

@@ -14,26 +14,6 @@ import (
 	"github.com/seambus/seambus/internal/testkit/testlevel"
 )
 
-func TestEachBreakStillHasItsLineAndItsTest(t *testing.T) {
-	t.Parallel()
-	repo := os.DirFS("../../..")
-	entries, err := readLists(repo)
-	if err != nil || len(entries) == 0 {
-		t.Errorf("read %d entries: %v", len(entries), err)
-	}
-	promises := map[[3]string]string{}
-	for _, e := range entries {
-		if err := e.check(repo); err != nil {
-			t.Error(e.problem(err))
-		}
-		change := [3]string{e.File, e.Old, e.New}
-		if other, repeated := promises[change]; repeated {
-			t.Error(e.problem(fmt.Errorf("%q has the same change: keep the entry with the quicker test", other)))
-		}
-		promises[change] = e.Promise
-	}
-}
-
 func TestAllProblemsOfTheListsAreReportedAtOnce(t *testing.T) {
 	t.Parallel()
 	err := runIn(t, "", map[string]string{
