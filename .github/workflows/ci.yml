@@ -17,7 +17,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        stage: [static, test, newest-go, callers, race-core, race-transports, race-system, examples, release]
+        stage: [static, test, servers, race, examples]
     uses: ./.github/workflows/stage.yml
     with:
       stage: ${{ matrix.stage }}

@@ -13,7 +13,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        stage: [mysql, race-callers, newest, simulate, foreign-clients]
+        stage: [test-all, short, example-modules, release, failover, mysql, newest, simulate, foreign-clients, vulnerabilities]
     uses: ./.github/workflows/stage.yml
     with:
       stage: ${{ matrix.stage }}

@@ -107,6 +107,7 @@ func EachServer(t *testing.T, fn func(t *testing.T, d Database)) {
 	})
 	t.Run("mysql", func(t *testing.T) {
 		t.Parallel()
+		testlevel.Duplicate(t)
 		fn(t, MySQL(t))
 	})
 }

@@ -2,6 +2,7 @@
 //
 //	make test      go test -short: nothing but Go, and PostgreSQL for the central tests
 //	make check     the same with SEAMBUS_TEST_ALL_POSTGRES set: PostgreSQL for all, and the long tests
+//	.ci/run        go test with all servers, but without most duplicate cases on MariaDB
 //	make test-all  go test -race, with all servers
 //	make soak      go test with SEAMBUS_TEST_SOAK set: real time and great numbers
 //
@@ -13,6 +14,7 @@ import (
 	"net/url"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"sync"
 	"testing"
@@ -72,15 +74,38 @@ func Central(tb testing.TB) {
 	central.Store(tb.Name(), true)
 }
 
+func isCentral(tb testing.TB) bool {
+	tb.Helper()
+	top, _, _ := strings.Cut(tb.Name(), "/")
+	_, found := central.Load(top)
+	return found
+}
+
+// Duplicate marks a case that repeats a test on another database. If SEAMBUS_TEST_DUPLICATES is
+// set, the case runs only if the test is [Central], or if that regular expression matches the
+// package's directory followed by the test's name, such as /src/outbox/TestRecord/mysql.
+func Duplicate(tb testing.TB) {
+	tb.Helper()
+	pattern := os.Getenv("SEAMBUS_TEST_DUPLICATES")
+	if pattern == "" || isCentral(tb) {
+		return
+	}
+	dir, err := os.Getwd()
+	if err != nil {
+		tb.Fatal(err)
+	}
+	if !regexp.MustCompile(pattern).MatchString(dir + "/" + tb.Name()) {
+		tb.Skip("make test-all runs this case")
+	}
+}
+
 // Server returns the environment variable that has the address or path of a server. In make test
 // it skips the test, unless the test is [Central] and the server is PostgreSQL. In make check each
 // test gets PostgreSQL. If the variable is not set, Server fails the test with CI=true, and skips it
 // otherwise.
 func Server(tb testing.TB, variable string) string {
 	tb.Helper()
-	top, _, _ := strings.Cut(tb.Name(), "/")
-	_, isCentral := central.Load(top)
-	getsPostgres := isCentral || os.Getenv("SEAMBUS_TEST_ALL_POSTGRES") != ""
+	getsPostgres := isCentral(tb) || os.Getenv("SEAMBUS_TEST_ALL_POSTGRES") != ""
 	if !getsPostgres || variable != PostgresVariable {
 		All(tb)
 	}
