@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -10,6 +11,8 @@ import (
 	"github.com/seambus/seambus/config/internal/file"
 	"github.com/seambus/seambus/internal/broker"
 	"github.com/seambus/seambus/internal/db/dialect"
+	"github.com/seambus/seambus/internal/events/topicnames"
+	"github.com/seambus/seambus/internal/safetext/spelling"
 	"github.com/seambus/seambus/internal/swap"
 	"github.com/seambus/seambus/transport"
 	"github.com/seambus/seambus/transport/route"
@@ -123,6 +126,34 @@ func (c checker) checkRoutes() {
 			c.wrong(swap.NeedsInbox, "add inbox, or see docs/operations/change-broker.md", "topics", topic, "from")
 		}
 	}
+}
+
+// misspelledTopics reports each entry under topics that was meant for a declared topic, whose events
+// would otherwise go to the default transport. Other unknown names are allowed, because programs
+// share config files, and a rollback runs an older program with a newer file.
+func (c *Config) misspelledTopics() (problems []Problem) {
+	declared, needs := slices.Sorted(slices.Values(topicnames.Topics())), c.needs()
+	known := slices.Concat(declared, needs.Publishes, needs.DeadLetters)
+	for _, name := range slices.Concat(slices.Collect(maps.Keys(c.Subscriptions)), c.Retired) {
+		topic, _, _ := strings.Cut(name, "/")
+		known = append(known, topic)
+	}
+	fallback := c.Route("").Transport
+	for name, to := range c.Topics {
+		if slices.Contains(known, name) || to.Transport == fallback && to.From == "" {
+			continue
+		}
+		for _, topic := range declared {
+			if _, listed := c.Topics[topic]; !listed && spelling.IsMisspelling(name, topic) {
+				problems = append(problems, c.problem(
+					fmt.Sprintf("is not a topic of this program, and the similar topic %q would use the default transport", topic),
+					fmt.Sprintf("write %q; if both topics exist, add `%s: {transport: %s}` under topics", topic, topic, cmp.Or(file.Printable(fallback), "NAME")),
+					"topics", name))
+				break
+			}
+		}
+	}
+	return problems
 }
 
 // warnOfUnprefixedNames warns of listed names, to which a transport does not add its prefix. Environments

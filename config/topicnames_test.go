@@ -99,3 +99,23 @@ func TestNameUnderEncryptionThatIsNoTopicIsRefused(t *testing.T) {
 		}
 	}
 }
+
+func TestMisspelledNameUnderTopicsIsRefusedAtStartup(t *testing.T) {
+	t.Parallel()
+	for topics, refused := range map[string]bool{
+		"patient: {transport: log}":                                true,
+		"Patients: {transport: log}":                               true,
+		"patient: {transport: log}, patients: {transport: memory}": false, // the remedy for a shared file
+		"patients-v2: {transport: log}":                            false, // after a rollback
+		"sick-people: {transport: log}":                            false,
+		"patient: {transport: memory}":                             false, // changes no route
+	} {
+		s, _ := loggedStack(t, "transports: {log: 'sql://main'}\ntopics: {"+topics+"}")
+		err := s.RunWith(t.Context(), func(context.Context) error { return nil })
+		if refused {
+			configtest.WantAll(t, fmt.Sprint(err), `the similar topic "patients" would use the default transport`, "add `patients: {transport: memory}`")
+		} else if err != nil {
+			t.Errorf("%s: %v", topics, err)
+		}
+	}
+}

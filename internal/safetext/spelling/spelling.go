@@ -1,7 +1,10 @@
 // Package spelling measures how similar two names are.
 package spelling
 
-import "slices"
+import (
+	"slices"
+	"strings"
+)
 
 // Edits returns the number of different letters in two words (Levenshtein distance).
 func Edits(a, b string) int {
@@ -52,4 +55,47 @@ func Nearest(name string, names []string) string {
 		}
 	}
 	return best
+}
+
+// IsMisspelling reports whether name is so close to the hyphenated name right that the two are
+// unlikely to be different things. It is strict enough to justify an error. Apart from case and
+// separators, the names may differ by one added, missing, replaced or transposed letter. Numbers
+// and short words usually mark real variants ("orders-v2", "orders-eu", "cart" and "card"), so a
+// difference there does not count.
+func IsMisspelling(name, right string) bool {
+	words := func(text string) []string {
+		return strings.FieldsFunc(strings.ToLower(text), func(r rune) bool { return strings.ContainsRune("-_.", r) })
+	}
+	a, b := words(name), words(right)
+	if strings.Join(a, "") == strings.Join(b, "") {
+		return slices.Equal(a, b) || !strings.ContainsAny(name, digits) // "1-12" is not "11-2"
+	}
+	if len(a) != len(b) {
+		return false
+	}
+	i := 0
+	for a[i] == b[i] {
+		i++
+	}
+	return slices.Equal(a[i+1:], b[i+1:]) && differByOneLetter(a[i], b[i])
+}
+
+const digits = "0123456789"
+
+func differByOneLetter(a, b string) bool {
+	length := max(len(a), len(b))
+	for a != "" && b != "" && a[0] == b[0] {
+		a, b = a[1:], b[1:]
+	}
+	for a != "" && b != "" && a[len(a)-1] == b[len(b)-1] {
+		a, b = a[:len(a)-1], b[:len(b)-1]
+	}
+	switch {
+	case strings.ContainsAny(a+b, digits):
+		return false
+	case len(a) == 1 && len(b) == 1:
+		return length >= 5
+	}
+	transposed := len(a) == 2 && len(b) == 2 && a[0] == b[1] && a[1] == b[0]
+	return length >= 4 && (transposed || len(a+b) == 1)
 }
