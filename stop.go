@@ -34,6 +34,12 @@ func (a App) Run(ctx context.Context) error { return a.RunWith(ctx, nil) }
 //  4. When serve has returned, the watchers end, and the broker and the databases close. Close does not
 //     wait for serve.
 //
+// serve may also be a batch job. If it returns nil by itself and the process runs a relay, RunWith
+// waits up to drain_timeout before step 1, until the events that this process has recorded are
+// published. Scheduled events do not count, and a signal ends the wait. If events remain, RunWith
+// returns [github.com/seambus/seambus/outbox.ErrUnpublished]: they are committed and the next relay
+// publishes them, so do not rerun the job.
+//
 // A second signal ends the process at once, also if the program handles signals itself. Signals within
 // half a second count as one.
 //

@@ -15,7 +15,8 @@ import (
 
 // Run runs the bus until ctx ends, and then closes everything; see [bus.Bus.Run]. If the file has
 // settings for a subscription that is not registered, retires one that is, or lacks the key inbox although
-// a handler has no inbox, Run returns an [Error] at once.
+// a handler has no inbox, Run returns an [Error] at once. It does the same for a name under topics that
+// is a misspelling of a declared topic.
 // For a process that runs only a part of the file, see [WithoutHandlers] and [WithoutWatchers].
 func (s *Stack) Run(ctx context.Context) error {
 	return s.RunWith(ctx, nil)
@@ -25,6 +26,10 @@ func (s *Stack) Run(ctx context.Context) error {
 // The context of serve ends with ctx, or after the bus has failed; serve must then finish its requests
 // and return. Only after serve has returned do the handlers drain and the databases close. RunWith
 // returns the errors of both.
+//
+// If serve returns nil before its context is canceled, as a batch job does, RunWith first waits up to
+// drain_timeout until the events that this process has recorded are published. If some remain, it
+// returns [outbox.ErrUnpublished].
 func (s *Stack) RunWith(ctx context.Context, serve func(ctx context.Context) error) error {
 	return shutdown.OwnerOf(s).Run(ctx, shutdown.Plan{Serve: serve})
 }
@@ -38,7 +43,8 @@ func (s *Stack) newOwner() *shutdown.Owner {
 		drain = *s.config.DrainTimeout
 	}
 	return shutdown.New(shutdown.Parts{
-		Bus: shutdown.BusOf(s.bus), Check: s.checkStart, Close: s.closeParts, DrainTimeout: drain, Log: s.Logger(),
+		Bus: shutdown.BusOf(s.bus), Check: s.checkStart, AwaitPublished: s.awaitPublished, Close: s.closeParts,
+		DrainTimeout: drain, Log: s.Logger(),
 	})
 }
 
@@ -53,7 +59,7 @@ func (s *Stack) checkStart() error {
 // checkRegistered reports the settings that belong to nothing in this program, retired subscriptions
 // that it still handles, and a forgotten inbox.
 func (s *Stack) checkRegistered() error {
-	problems := s.checkRole()
+	problems := append(s.checkRole(), s.config.misspelledTopics()...)
 	if forgetful := private.Of(s.bus).WithoutInbox(s.bus); forgetful != nil && s.config.omitsInbox() {
 		text := "is missing, so " + strings.Join(forgetful, " and ") + " would handle events again after a restart"
 		problems = append(problems, s.config.problem(text, inboxRemedy, "inbox"))

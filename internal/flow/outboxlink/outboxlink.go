@@ -29,6 +29,9 @@ type Link struct {
 	Ended func(tx any, committed bool)
 	// FlushHints waits for a moment until the relays of other processes know of the last commits.
 	FlushHints func(ctx context.Context)
+	// TrackUnpublished returns a function that counts the committed, unpublished events among those
+	// that this process has recorded so far. Scheduled events do not count.
+	TrackUnpublished func() (count func(context.Context) (int, error))
 	// CheckSchedules returns the errors with which a run of the schedules would end at once.
 	CheckSchedules func(ctx context.Context) error
 	// RecordDue looks at each schedule once, as if the database's clock were ahead, and then returns.

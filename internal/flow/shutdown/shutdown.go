@@ -20,6 +20,9 @@
 // and a group that was not left would delay the watchers of all processes. Close does not wait for the
 // server, because a request may be its caller.
 //
+// A server that returns nil by itself is a batch job. Before step 1, the owner gives the relays time to
+// publish its events. Any other cause ends that wait.
+//
 // A part that fails skips no step, and Run returns the errors of all parts. The owner cannot end a
 // server that hangs. It reports [Owner.Overdue], so that the liveness probe ends the process.
 package shutdown
@@ -67,6 +70,9 @@ type Parts struct {
 	Bus Bus
 	// Check runs before the bus. After an error nothing starts.
 	Check func() error
+	// AwaitPublished waits until the events that this process has recorded are published, or until ctx
+	// ends. The owner calls result after the relays have stopped, because they publish until then.
+	AwaitPublished func(ctx context.Context) (result func() error)
 	// Close closes the broker and the databases. The owner calls it once.
 	Close func() error
 	// DrainTimeout is the time for running requests.
@@ -180,9 +186,16 @@ func (o *Owner) runParts(stop context.Context, begin func(), plan Plan) error {
 		begin()
 	}()
 	err := plan.Serve(serving)
+	published := func() error { return nil }
+	if err == nil && stop.Err() == nil && o.open.Err() == nil {
+		waiting, cancel := context.WithTimeout(stop, bus.DrainTimeout)
+		published = o.parts.AwaitPublished(waiting)
+		cancel()
+	}
 	begin()
 	stopBus()
-	return errors.Join(err, <-ended)
+	err = errors.Join(err, <-ended)
+	return errors.Join(err, published())
 }
 
 // stopService does steps 1 and 2, and watches the deadline of step 3. live ends with that step.

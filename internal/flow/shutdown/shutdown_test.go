@@ -28,10 +28,13 @@ type service struct {
 	closes  atomic.Int32
 	ended   chan error
 
-	noCopiers, noWatchers atomic.Bool
+	noCopiers, noWatchers, unpublished atomic.Bool
 }
 
-var errBus = errors.New("bus has failed")
+var (
+	errBus         = errors.New("bus has failed")
+	errUnpublished = errors.New("events are not published")
+)
 
 func start(ctx context.Context, t *testing.T, serve func(context.Context) error) *service {
 	t.Helper()
@@ -57,6 +60,13 @@ func start(ctx context.Context, t *testing.T, serve func(context.Context) error)
 	s.Owner = shutdown.New(shutdown.Parts{
 		Bus: bus, DrainTimeout: drainTimeout, Log: slog.New(slog.DiscardHandler),
 		Check: func() error { return nil },
+		AwaitPublished: func(ctx context.Context) func() error {
+			if !s.unpublished.Load() {
+				return func() error { return nil }
+			}
+			<-ctx.Done()
+			return func() error { return errUnpublished }
+		},
 		Close: func() error {
 			if s.closes.Add(1); !isClosed(s.drained) || !s.noWatchers.Load() {
 				t.Error("the databases close under a handler or a watcher")
@@ -151,4 +161,23 @@ func TestDatabasesStayOpenAfterASignalUntilTheContextEnds(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestSignalEndsTheWaitForTheEventsOfAJob(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		done := make(chan struct{})
+		s := start(context.Background(), t, func(context.Context) error { <-done; return nil })
+		s.unpublished.Store(true)
+		close(done)
+		await.Virtual(drainTimeout / 2)
+		if isClosed(s.drained) {
+			t.Fatal("the bus stopped before the events were published")
+		}
+		began := time.Now()
+		s.signal()
+		if err := <-s.ended; !errors.Is(err, errUnpublished) || time.Since(began) != handlerTime {
+			t.Errorf("Run returned %v after %v", err, time.Since(began))
+		}
+	})
 }
