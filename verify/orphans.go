@@ -37,12 +37,17 @@ func (c *comparison) findOrphans(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
+		byHand, err := c.publishedByHand(ctx, page, recorded)
+		if err != nil {
+			return err
+		}
 		for i := range page {
 			e := &page[i]
 			switch at, found := recorded[e.Identity]; {
 			case found && at.After(e.Handled): // a later event with the same id says nothing about the group
 			case found:
 				reached = at
+			case byHand[e.Identity]:
 			case !c.matched.Has(e.Seq) && !e.Past && !e.Handled.Before(c.options.Since) && !c.options.tooLate(e.Handled):
 				if err := c.judgeEffect(ctx, e, reached); err != nil {
 					return err
@@ -89,6 +94,29 @@ func (c *comparison) findEvents(ctx context.Context, page []inboxstore.Effect) (
 		}
 	}
 	return recorded, nil
+}
+
+// publishedByHand returns the events of a page that `seambus publish` has sent without an outbox.
+func (c *comparison) publishedByHand(ctx context.Context, page []inboxstore.Effect, recorded map[scan.Identity]time.Time) (map[scan.Identity]bool, error) {
+	found := make(map[scan.Identity]bool)
+	var others []scan.Identity
+	for i := range page {
+		e := page[i].Identity
+		if _, inOutbox := recorded[e]; eventid.IsManual(e.ID) {
+			found[e] = true
+		} else if !inOutbox {
+			others = append(others, e)
+		}
+	}
+	if others == nil {
+		return found, nil
+	}
+	for _, s := range c.sides {
+		if err := s.FindPublishedByHand(ctx, c.Topic, others, found); err != nil {
+			return nil, err
+		}
+	}
+	return found, nil
 }
 
 // judgeEffect decides about an applied event that no outbox has.

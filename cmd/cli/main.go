@@ -265,8 +265,8 @@ func chosen(c *cobra.Command) error {
 		f := c.Flags().Lookup(name)
 		switch {
 		case f == nil || !f.Changed || f.Value.String() != "":
-		case strings.HasSuffix(f.Usage, "; required"):
-			errs = append(errs, fmt.Errorf("%w: --%s is empty, but required", errUsage, name))
+		case strings.Contains(f.Usage, "; required"):
+			errs = append(errs, fmt.Errorf("%w: --%s is empty: specify a value", errUsage, name))
 		default:
 			errs = append(errs, fmt.Errorf("%w: --%s is empty: leave it out to select every value", errUsage, name))
 		}

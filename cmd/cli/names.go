@@ -126,9 +126,27 @@ func (l *lookup) search(c *cobra.Command) {
 			}
 		}
 	}
-	if !judgesNames(c) {
+	if refusesSimilarTopic(c) {
+		l.blind = false // publishing cannot be undone, so the names that could be read decide
+		if !slices.ContainsFunc(l.missing(kindTopic), func(name string) bool { return l.meant(kindTopic, name) != "" }) {
+			return
+		}
+	}
+	if !judgesNames(c) || refusesSimilarTopic(c) {
 		l.askBrokers(c.Context())
 	}
+}
+
+// refusesSimilarTopic reports whether c accepts a new topic only if it resembles no known one.
+// A contract confirms its topic.
+func refusesSimilarTopic(c *cobra.Command) bool {
+	allow := c.Flag(allowUnknownTopic)
+	return allow != nil && allow.Value.String() != "true" && len(valuesOf(c, "contract")) == 0
+}
+
+// meant returns the known name that is most similar to name, or "".
+func (l *lookup) meant(kind, name string) string {
+	return spelling.Nearest(strings.ToLower(name), l.known.sorted(kind))
 }
 
 // readFiles adds the names that the configurations declare, and returns their tables.
@@ -182,13 +200,6 @@ func (l *lookup) givenStores(ctx context.Context, c *cobra.Command) (stores []st
 		}
 	}
 	return stores, nil
-}
-
-func (l *lookup) open(p place) (*sql.DB, error) {
-	if err := p.exists(); err != nil {
-		return nil, err
-	}
-	return l.pool(p)
 }
 
 func (l *lookup) readStore(ctx context.Context, s *store) error {
@@ -298,10 +309,12 @@ func (l *lookup) judge(c *cobra.Command) error {
 	for _, kind := range nameKinds {
 		known := l.known.sorted(kind)
 		for _, name := range l.missing(kind) {
-			meant := spelling.Nearest(strings.ToLower(name), known)
+			meant := l.meant(kind, name)
 			err := fmt.Errorf("%w %s %.80q: %s", errUnknownName, kind, name, suggestion(meant, known))
 			switch {
 			case judgesNames(c) && meant == "":
+			case refusesSimilarTopic(c):
+				errs = append(errs, fmt.Errorf("nothing was sent: %w If the name is correct, add --%s", err, allowUnknownTopic))
 			case !judgesNames(c) && (l.seesAll(c, kind) || kind == kindGroup && l.hasInbox && isTypo(name, meant)):
 				errs = append(errs, err)
 			case len(known) > 0:

@@ -17,12 +17,16 @@ import (
 	"github.com/seambus/seambus/config"
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/internal/broker"
+	"github.com/seambus/seambus/internal/db/dialect"
 	"github.com/seambus/seambus/internal/events/header"
 	"github.com/seambus/seambus/internal/events/topicnames"
 	"github.com/seambus/seambus/internal/ops/contract"
 	"github.com/seambus/seambus/internal/ops/publish"
+	"github.com/seambus/seambus/internal/store/outboxstore"
 	"github.com/seambus/seambus/transport"
 )
+
+const allowUnknownTopic = "allow-unknown-topic"
 
 type publishFlags struct {
 	configFlags
@@ -36,32 +40,38 @@ type publishFlags struct {
 func publishCommand(own ownDrivers) *cobra.Command {
 	f := &publishFlags{configFlags: configFlags{own: own}}
 	c := &cobra.Command{
-		Use: "publish [FILE]", Short: "Send events from a file or standard input", Args: usage(cobra.MaximumNArgs(1)),
-		Long: `Reads the payloads of events of one type: JSON objects, one after the other or in a list. Without FILE, or with -, it reads standard input.
-The events get the form that the service gives them: its name as their source, the broker and the names of its file, and its encryption.
-The command does not see what only the service's code sets, such as keys for encryption.
+		Use: "publish [FILE]", Short: "Publish events from a file or standard input", Args: usage(cobra.MaximumNArgs(1)),
+		Long: `Publishes events of one type. The input contains their payloads, as a sequence of JSON objects or as a JSON array. Without FILE,
+or with -, the command reads standard input. It takes the source, broker, topic names and encryption from the service's config file,
+but cannot see options that are set only in the service's code, such as encryption keys.
 
-In --key, --id and --aggregate-version, a name in braces stands for that field of each payload: 'customer-{customer.id}'.
+Events need their partition key to preserve ordering, so pass --key, a --contract that specifies the key, or --no-key if the event type
+has none. In --key, --id and --aggregate-version, a name in braces is replaced by that field of each payload: 'customer-{customer.id}'.
 
-The command checks all events first. If one is bad, it names the line, sends nothing, and exits with 2. If the broker fails later, the
-error says which events were published. With --record, all events are recorded or none, and the service's relay publishes them.`,
+All events are validated before the first is sent. If any is invalid, the command reports its line, sends nothing and exits with code 2.
+If the topic is unknown but resembles a known one, it sends nothing and exits with code 4. If the broker fails later, the error says which
+events were published. With --record, all events are recorded in one transaction, and the service's relay publishes them.
+
+The input is limited to 1 GiB, and one event to 64 MiB. Inputs above 4 MiB are buffered in a temporary file in TMPDIR.`,
 		Example: `  echo '{"orderId": 41}' | seambus publish --config shop.yaml --topic orders --type order.placed --key '{orderId}'` + "\n" +
 			"  seambus publish --config shop.yaml --topic orders --type order.placed --contract contracts/orders.json --record orders.jsonl",
 		RunE: f.run,
 	}
 	flags := c.Flags()
-	flags.StringVar(&f.file, "config", "", "the service's configuration `FILE`")
-	flags.Var(&f.set, "set", "set a key of the configuration, for example service=import")
-	flags.StringVar(&f.form.Topic, "topic", "", "the topic; required")
-	flags.StringVar(&f.form.Type, "type", "", "the type of the events; required")
-	flags.StringVar(&f.form.Key, "key", "", "the partition key (default: that of the contract; otherwise none, and so no order)")
-	flags.StringVar(&f.form.ID, "id", "", "the id; with one from the payload, consumers drop the copies of a second run (default: a new one)")
-	flags.StringVar(&f.form.Version, "aggregate-version", "", "the version of the aggregate (default: none)")
-	flags.StringVar(&f.form.SchemaVersion, "schema-version", "", "the version of the schema (default: that of the contract; otherwise none)")
-	flags.StringArrayVar(&f.headers, "header", nil, "a header of each event, as `NAME=VALUE`; repeat the flag for several")
-	flags.StringVar(&f.contract, "contract", "", "check the events against the contract in this `PATH`, a file or a directory")
-	flags.BoolVar(&f.record, "record", false, "record the events in the outbox, in one transaction")
-	flags.StringVar(&f.outbox, "outbox", "", "the outbox, if the file has several")
+	flags.StringVar(&f.file, "config", "", "the service's config `FILE`")
+	flags.Var(&f.set, "set", "override a setting, for example service=import")
+	flags.StringVar(&f.form.Topic, "topic", "", "topic to publish to; required")
+	flags.Bool(allowUnknownTopic, false, "publish even if the topic is unknown and resembles a known one")
+	flags.StringVar(&f.form.Type, "type", "", "event type; required")
+	flags.StringVar(&f.form.Key, "key", "", "partition key; required unless --contract specifies it or --no-key is set")
+	flags.BoolVar(&f.form.NoKey, "no-key", false, "publish without a partition key, and so without ordering")
+	flags.StringVar(&f.form.ID, "id", "", "event ID; derive it from the payload so that consumers deduplicate a second run (default: generated)")
+	flags.StringVar(&f.form.Version, "aggregate-version", "", "aggregate version (default: none)")
+	flags.StringVar(&f.form.SchemaVersion, "schema-version", "", "schema version (default: from the contract, otherwise none)")
+	flags.StringArrayVar(&f.headers, "header", nil, "header to add to each event, as `NAME=VALUE`; may be repeated")
+	flags.StringVar(&f.contract, "contract", "", "validate the events against the contract at `PATH`, a file or directory")
+	flags.BoolVar(&f.record, "record", false, "record the events in the outbox, in one transaction, instead of publishing them directly")
+	flags.StringVar(&f.outbox, "outbox", "", "with --record: the outbox to use, if the config file defines several")
 	return c
 }
 
@@ -74,18 +84,21 @@ func (f *publishFlags) run(c *cobra.Command, args []string) error {
 		return err
 	}
 	ctx, err := f.withHeaders(c.Context())
-	if err := errors.Join(err, topicnames.Check("topic", f.form.Topic), f.chooseOutbox(cfg), f.readContract()); err != nil {
+	if err := errors.Join(err, topicnames.Check("topic", f.form.Topic), f.chooseOutbox(cfg), cmp.Or(f.readContract(), f.form.CheckKey())); err != nil {
 		return fmt.Errorf("%w: %w", errUsage, err)
 	}
 	events, err := f.read(ctx, c.InOrStdin(), args)
 	if err != nil {
 		return nothingSent(err)
 	}
-	send, done := f.sendDirectly, "published"
+	defer events.Close() //nolint:errcheck // the temporary file is no longer needed
+	done := "published"
 	if f.record {
-		send, done = f.sendThroughOutbox, "recorded"
+		done, err = "recorded", f.sendThroughOutbox(ctx, cfg, events)
+	} else {
+		err = f.sendDirectly(ctx, c, cfg, events)
 	}
-	if err := send(ctx, cfg, events); err != nil {
+	if err != nil {
 		return err
 	}
 	_, err = fmt.Fprintf(c.OutOrStdout(), "%s %s on topic %s\n", done, counted(events.Len(), "event"), f.form.Topic)
@@ -99,7 +112,7 @@ func (f *publishFlags) withHeaders(ctx context.Context) (context.Context, error)
 	for _, text := range f.headers {
 		name, value, _ := strings.Cut(text, "=")
 		if value == "" || all[name] != "" {
-			return ctx, fmt.Errorf("--header %.80q has no value, or is repeated: write NAME=VALUE once for each name", name)
+			return ctx, fmt.Errorf("--header %.80q has no value or is repeated: write NAME=VALUE once for each name", name)
 		}
 		all[name], ctx = value, event.WithHeader(ctx, name, value)
 	}
@@ -111,12 +124,12 @@ func (f *publishFlags) chooseOutbox(cfg *config.Config) error {
 	all := slices.Sorted(maps.Keys(cfg.Outboxes))
 	switch {
 	case f.outbox != "" && !f.record:
-		return errors.New("--outbox needs --record")
+		return errors.New("--outbox requires --record")
 	case f.outbox == "" && len(all) == 1:
 		f.outbox = all[0]
 	case !f.record, slices.Contains(all, f.outbox):
 	case len(all) == 0:
-		return fmt.Errorf("%s has no outbox: leave out --record, or name the producer's file", f.file)
+		return fmt.Errorf("%s defines no outbox: omit --record, or pass the producer's config file", f.file)
 	default:
 		return fmt.Errorf("--outbox is %.60q: choose from %s", f.outbox, strings.Join(all, ", "))
 	}
@@ -132,7 +145,7 @@ func (f *publishFlags) readContract() error {
 		return err
 	}
 	if all[f.form.Topic] == nil {
-		return fmt.Errorf("%s has no contract of topic %.80q, only of %q", f.contract, f.form.Topic, slices.Sorted(maps.Keys(all)))
+		return fmt.Errorf("%s contains no contract for topic %.80q, only for %q", f.contract, f.form.Topic, slices.Sorted(maps.Keys(all)))
 	}
 	return f.form.Follow(all[f.form.Topic])
 }
@@ -162,11 +175,11 @@ func (f *publishFlags) read(ctx context.Context, in io.Reader, args []string) (*
 	}
 }
 
-// sendDirectly opens only the topic's transport, so it works without access to the service's other parts.
-func (f *publishFlags) sendDirectly(ctx context.Context, cfg *config.Config, events *publish.Events) (err error) {
+// sendDirectly needs only the topic's transport, so it works without access to the service's databases.
+func (f *publishFlags) sendDirectly(ctx context.Context, c *cobra.Command, cfg *config.Config, events *publish.Events) (err error) {
 	route := cfg.Route(f.form.Topic)
 	if route.From != "" {
-		return nothingSent(errors.New("the topic is moving to another broker, and only an outbox sends to both: add --record"))
+		return nothingSent(errors.New("the topic is moving to another broker, and only an outbox publishes to both: add --record"))
 	}
 	one := *cfg
 	one.Transport = transportsOf(cfg)[route.Transport]
@@ -177,12 +190,55 @@ func (f *publishFlags) sendDirectly(ctx context.Context, cfg *config.Config, eve
 	}
 	defer func() { err = errors.Join(err, closeIt()) }()
 	if caps := t.Capabilities(); !caps.Durable {
-		return nothingSent(fmt.Errorf("the transport %s delivers within one process only: add --record", caps.Name))
+		return nothingSent(fmt.Errorf("the %s transport delivers only within one process: add --record", caps.Name))
 	}
 	if err := f.check(ctx, cfg, t, events); err != nil {
 		return err
 	}
-	return events.Publish(ctx, t, f.busOptions(cfg)...)
+	var databases services
+	defer func() { err = errors.Join(err, databases.close()) }()
+	var auditErr error
+	return events.Publish(ctx, t, func(ids []string) {
+		if auditErr != nil {
+			return
+		}
+		if auditErr = f.audit(ctx, &databases, cfg, ids); auditErr != nil {
+			warnOnce(c, "`seambus verify` may report these events as orphans, because their IDs could not be written to the outbox's audit log: "+auditErr.Error())
+		}
+	}, f.busOptions(cfg)...)
+}
+
+// audit notes the IDs of directly published events in the service's outboxes, where verify looks for them.
+func (f *publishFlags) audit(ctx context.Context, databases *services, cfg *config.Config, ids []string) error {
+	stores, err := (&connection{config: f.file}).stores(cfg)
+	if err != nil {
+		return err
+	}
+	for i := range stores {
+		at := &stores[i]
+		if at.set != dialect.SetOutbox {
+			continue
+		}
+		db, err := databases.open(at.place)
+		if err == nil {
+			err = at.reach(ctx, db)
+		}
+		if err != nil {
+			return err
+		}
+		tables, err := outboxstore.Open(ctx, db, at.prefix, outboxstore.Patience)
+		if err != nil {
+			return err
+		}
+		if err := tables.Audit.NotePublished(ctx, f.form.Topic, f.source(cfg), ids); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (f *publishFlags) source(cfg *config.Config) string {
+	return cmp.Or(cfg.Outboxes[f.outbox].Source, cfg.Service, f.form.Topic)
 }
 
 func (f *publishFlags) sendThroughOutbox(ctx context.Context, cfg *config.Config, events *publish.Events) (err error) {
@@ -216,7 +272,7 @@ func (f *publishFlags) check(ctx context.Context, cfg *config.Config, t transpor
 
 // busOptions give an event the source and the encryption that the service's outbox gives it.
 func (f *publishFlags) busOptions(cfg *config.Config) []bus.Option {
-	opts := []bus.Option{bus.WithSource(cmp.Or(cfg.Outboxes[f.outbox].Source, cfg.Service, f.form.Topic))}
+	opts := []bus.Option{bus.WithSource(f.source(cfg))}
 	if e, encrypted := cfg.Encryption[f.form.Topic]; encrypted {
 		opts = append(opts, bus.WithEncryption(f.form.Topic, event.KeyFiles(e.Keys)))
 	}

@@ -51,8 +51,8 @@ encryption: {orders: {keys: %q}, only-in-the-service: {keys: %[2]q}}`, t.TempDir
 	stack := openStack(t, file)
 	publishes(t, exitOK, file, publishShipped, `{"order": "a", "n": 1}`, "published 1 event on topic orders")
 	publishes(t, exitOK, file, publishShipped+" --record", `{"order": "a", "n": 2}`, "recorded 1 event")
-	publishes(t, exitOK, file, "publish --topic plain --type x --record", `{}`, "recorded 1 event")
-	publishes(t, exitUsage, file, "publish --topic plain --type x", `{}`, "within one process only: add --record")
+	publishes(t, exitOK, file, "publish --topic plain --type x --no-key --record", `{}`, "recorded 1 event")
+	publishes(t, exitUsage, file, "publish --topic plain --type x --no-key", `{}`, "only within one process: add --record")
 	record(context.Background(), t, stack, shipped{Order: "a", N: 3})
 	sameForm(t, relayed(t, stack, 3), event.KeyFiles(keys))
 }
@@ -87,17 +87,17 @@ func TestPublishNamesABadLineAndSendsNothing(t *testing.T) {
 	file := shopFile(t, "outboxes: {default: {}}")
 	const good = "{\"order\": \"a\",\n \"n\": 9}\n"
 	for bad, want := range map[string]string{
-		`{"order": "a", "n": 8` + "\n" + `{"order": "a"}`: "line 3: the event is not JSON",
-		`{"order": "a", "n": 8`:                           "line 3: the event is not JSON",
-		`[{"order": "a", "n": 8}`:                         "the list has no ]",
+		`{"order": "a", "n": 8` + "\n" + `{"order": "a"}`: "line 3: the event is not valid JSON",
+		`{"order": "a", "n": 8`:                           "line 3: the event is not valid JSON",
+		`[{"order": "a", "n": 8}`:                         "the array has no closing ]",
 		`[{"order": "a", "n": 8},` + "\n7]":               `line 4: "7" is not a JSON object`,
 		`order,n`:                                         "write one JSON object on each line",
 		"{\n“order”: 1}":                                  "line 4 has a typographic quotation mark",
-		"{\"order\": \"caf\xe9\", \"n\": 1}":              "line 3: the event is not UTF-8",
-		`{"n": 8}`:                                        `line 3: the key needs a text or a number of only digits in the field "order"`,
-		`{"order": 41.0, "n": 8}`:                         "line 3: the key needs",
+		"{\"order\": \"caf\xe9\", \"n\": 1}":              "line 3: the event is not valid UTF-8",
+		`{"n": 8}`:                                        `line 3: the key requires a non-empty string or an integer in field "order"`,
+		`{"order": 41.0, "n": 8}`:                         "line 3: the key requires",
 		`{"order": "a", "n": -1}`:                         `line 3: the version is "-1"`,
-		`{"order": "a", "n": 9}`:                          `line 3: the id "a-9" is also that of line 1`,
+		`{"order": "a", "n": 9}`:                          `line 3: ID "a-9" is already used on line 1`,
 		`{"order": "a\u0000", "n": 8}`:                    "control characters",
 		strings.Repeat("{}\n", 12):                        "and 2 more",
 		`{"order": "a", "n": 8, "x": "` + strings.Repeat("x", 20<<20) + `"}`: "line 3: ",
@@ -109,7 +109,7 @@ func TestPublishNamesABadLineAndSendsNothing(t *testing.T) {
 	publishes(t, exitUsage, file, publishShipped+" --header ce_id=1", good, "ce_id")
 	publishes(t, exitUsage, file, publishShipped+" --header tenant=other", good, "is repeated")
 	publishes(t, exitUsage, file, publishShipped+" --header region", good, "NAME=VALUE")
-	publishes(t, exitUsage, file, publishShipped, " \n", "there is no event")
+	publishes(t, exitUsage, file, publishShipped, " \n", "contains no events")
 
 	// These are the first events, whatever program has saved them.
 	publishes(t, exitOK, file, publishShipped, "\ufeff[\r\n {\"order\": \"a\",\r\n  \"n\": 1},\r\n {\"order\": \"a\", \"n\": 2}\r\n]\r\n\r\n", "2 events")
@@ -154,16 +154,57 @@ func TestPublishTakesKeyAndSchemaFromAContract(t *testing.T) {
 	succeeds(t, c.Save(dir))
 	line := "publish --topic orders --type order.invoiced --contract " + dir
 	const good = `{"customer":{"id":9007199254740993},"due":"2030-01-02T03:04:05Z"}` + "\n"
-	publishes(t, exitUsage, file, line, good+`{"customer":{"id":"7"}}`, "line 2: the event breaks the contract", "id")
-	publishes(t, exitUsage, file, line, good+`{"customer":{"id":7},"due":"2030-01-02"}`, "line 2: the event breaks the contract", "due")
-	publishes(t, exitUsage, file, line, good+`{"customer":{"id":7.0}}`, `line 2: the event breaks the contract: field "customer.id" is 7.0`)
-	publishes(t, exitUsage, file, line+" --key {customer.id}", good, "the contract gives")
-	publishes(t, exitUsage, file, line+" --schema-version 1", good, `the contract has "2"`)
+	publishes(t, exitUsage, file, line, good+`{"customer":{"id":"7"}}`, "line 2: the event violates the contract", "id")
+	publishes(t, exitUsage, file, line, good+`{"customer":{"id":7},"due":"2030-01-02"}`, "line 2: the event violates the contract", "due")
+	publishes(t, exitUsage, file, line, good+`{"customer":{"id":7.0}}`, `line 2: the event violates the contract: field "customer.id" is 7.0`)
+	publishes(t, exitUsage, file, line+" --key {customer.id}", good, "the contract specifies")
+	publishes(t, exitUsage, file, line+" --schema-version 1", good, `the contract specifies "2"`)
 	publishes(t, exitUsage, file, strings.Replace(line, "invoiced", "invoice", 1), good, `choose from ["order.invoiced"]`)
+	publishes(t, exitUsage, file, line+" --no-key", good, "remove --no-key")
 	publishes(t, exitOK, file, line, good, "1 event")
 	env, err := event.FromMessage(relayed(t, openStack(t, file), 1)[0])
 	succeeds(t, err)
 	if env.PartitionKey != "customer-9007199254740993" || env.SchemaVersion != "2" || env.HasVersion || string(env.Data)+"\n" != good {
 		t.Errorf("got %+v", env)
 	}
+}
+
+func TestPublishRequiresADecisionAboutTheKey(t *testing.T) {
+	t.Parallel()
+	file := shopFile(t, "outboxes: {default: {}}")
+	const line = "publish --topic orders --type order.shipped"
+	for _, how := range []string{"", " --record"} {
+		publishes(t, exitUsage, file, line+how, `{"order": "a"}`, "need a partition key", "--no-key")
+		publishes(t, exitUsage, file, line+how+" --key=", `{"order": "a"}`, "--key is empty: specify a value")
+		publishes(t, exitUsage, file, line+how+" --key {order} --no-key", `{"order": "a"}`, "cannot be combined")
+		publishes(t, exitOK, file, line+how+" --no-key", `{"order": "a"}`, "1 event")
+	}
+}
+
+func TestPublishStopsAtATopicThatResemblesAKnownOne(t *testing.T) {
+	t.Parallel()
+	file := shopFile(t, "outboxes: {default: {}}")
+	const line = "publish --type order.shipped --no-key --topic "
+	for _, how := range []string{"", " --record"} {
+		publishes(t, exitNoRow, file, line+"ordres"+how, `{}`, "nothing was sent", `did you mean "orders"?`, "--allow-unknown-topic")
+	}
+	publishes(t, exitOK, file, line+"invoices --record", `{}`, "1 event")
+	publishes(t, exitOK, file, line+"orders-v2 --record --allow-unknown-topic", `{}`, "1 event")
+	publishes(t, exitOK, file, line+"orders-v2 --record", `{}`, "1 event") // the outbox now knows it
+}
+
+func TestVerifyDoesNotReportPublishedEventsAsOrphans(t *testing.T) {
+	inBubble(t, func(r *runbook) {
+		r.publish("a1")
+		for name, flags := range map[string]string{"b1": "", "c1": " --id c-1"} {
+			r.must(os.WriteFile(r.path("event.json"), fmt.Appendf(nil, `{"Name": %q}`, name), 0o600))
+			r.run("publish --config shop.yaml --topic orders --type booked --key "+name[:1]+flags+" "+r.path("event.json"), exitOK, "published 1 event")
+		}
+		r.consume("a1 b1 c1")
+		const verify = "verify" + shopAndBilling
+		r.run(verify, exitOK, "complete")
+
+		r.exec("shop", "DELETE FROM seambus_outbox_audit")
+		r.run(verify, exitBroken, "(orphans): 1", "c-1")
+	})
 }

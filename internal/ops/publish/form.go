@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"regexp"
 	"strconv"
@@ -18,6 +19,8 @@ type Form struct {
 	Topic, Type      string
 	Key, ID, Version string
 	SchemaVersion    string
+	// NoKey confirms that the events have no partition key, and so no ordering.
+	NoKey bool
 
 	contractKey *string // nil if no contract tells the key
 	validate    func(payload []byte) error
@@ -30,14 +33,30 @@ func (f *Form) Follow(c *contract.Contract) (err error) {
 	}
 	t := c.Types[f.Type]
 	if f.SchemaVersion != "" && f.SchemaVersion != t.SchemaVersion {
-		return fmt.Errorf("--schema-version is %.80q, but the contract has %q: leave the flag out", f.SchemaVersion, t.SchemaVersion)
+		return fmt.Errorf("--schema-version is %.80q, but the contract specifies %q: omit the flag", f.SchemaVersion, t.SchemaVersion)
 	}
 	f.SchemaVersion = t.SchemaVersion
 	computed := strings.HasPrefix(t.Key, "(computed:") || strings.HasPrefix(t.Key, "(unknown:")
-	if !computed {
+	switch {
+	case f.NoKey && t.Key != "":
+		return fmt.Errorf("the contract specifies a partition key for type %q: remove --no-key", f.Type)
+	case !computed:
 		f.Key, f.contractKey = cmp.Or(f.Key, t.Key), &t.Key
-	} else if f.Key == "" {
-		return fmt.Errorf("the program computes the key of type %q, so the contract does not have it: add --key", f.Type)
+	case f.Key == "":
+		return fmt.Errorf("the partition key of type %q is computed in code, so the contract cannot supply it: add --key", f.Type)
+	}
+	return nil
+}
+
+// CheckKey requires a decision about the partition key. An event without its key would be handled
+// out of order, even while a dead letter blocks that key. Call it after [Form.Follow].
+func (f *Form) CheckKey() error {
+	switch {
+	case f.NoKey && f.Key != "":
+		return errors.New("--key and --no-key cannot be combined")
+	case !f.NoKey && f.Key == "" && f.contractKey == nil:
+		return errors.New("the events need a partition key to preserve their ordering: add --key, for example --key '{orderId}', " +
+			"or a --contract that specifies it; if this event type has no key, add --no-key")
 	}
 	return nil
 }
@@ -50,11 +69,11 @@ func (f *Form) event(value []byte) (e raw, err error) {
 	}
 	if f.validate != nil {
 		if err := f.validate(e.payload); err != nil {
-			return e, fmt.Errorf("the event breaks the contract: %w", err)
+			return e, fmt.Errorf("the event violates the contract: %w", err)
 		}
 	}
 	fields := &fields{payload: e.payload}
-	e.key, e.id = fields.fill("key", f.Key), fields.fill("id", f.ID)
+	e.key, e.id = fields.fill("key", f.Key), fields.fill("ID", f.ID)
 	version := fields.fill("version", cmp.Or(f.Version, "0"))
 	wantKey := e.key
 	if f.contractKey != nil {
@@ -64,10 +83,10 @@ func (f *Form) event(value []byte) (e raw, err error) {
 	case fields.err != nil:
 		return e, fields.err
 	case e.key != wantKey:
-		return e, fmt.Errorf("the key is %.80q, but the contract gives %.80q: leave out --key", e.key, wantKey)
+		return e, fmt.Errorf("the key is %.80q, but the contract specifies %.80q: omit --key", e.key, wantKey)
 	}
 	if e.version, err = strconv.ParseUint(version, 10, 64); err != nil {
-		return e, fmt.Errorf("the version is %.40q, want a whole number that is not negative", version)
+		return e, fmt.Errorf("the version is %.40q, want a non-negative integer", version)
 	}
 	return e, nil
 }
@@ -83,7 +102,7 @@ var placeholder = regexp.MustCompile(`\{[^{}]+\}`)
 
 func (f *fields) fill(what, pattern string) string {
 	if strings.ContainsAny(placeholder.ReplaceAllString(pattern, ""), "{}") {
-		f.err = cmp.Or(f.err, fmt.Errorf("the %s %.80q has a brace without its partner: write a field as {name}", what, pattern))
+		f.err = cmp.Or(f.err, fmt.Errorf("the %s %.80q has an unmatched brace: write a field as {name}", what, pattern))
 	}
 	return placeholder.ReplaceAllStringFunc(pattern, func(name string) string {
 		path := name[1 : len(name)-1]
@@ -97,7 +116,7 @@ func (f *fields) fill(what, pattern string) string {
 				return value.String()
 			}
 		}
-		f.err = cmp.Or(f.err, fmt.Errorf("the %s needs a text or a number of only digits in the field %q: correct the field, or its name", what, path))
+		f.err = cmp.Or(f.err, fmt.Errorf("the %s requires a non-empty string or an integer in field %q: correct the payload or the field name", what, path))
 		return ""
 	})
 }

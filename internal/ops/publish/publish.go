@@ -3,10 +3,12 @@
 //
 //	read.go     splits the input into payloads
 //	form.go     gives a payload its key, id and version, and checks it against a contract
+//	spool.go    stores the validated events, in a temporary file if they are large
 //	publish.go  checks the events against the transport, and sends them
 package publish
 
 import (
+	"cmp"
 	"context"
 	"database/sql"
 	"fmt"
@@ -17,6 +19,7 @@ import (
 
 	"github.com/seambus/seambus/bus"
 	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/internal/events/eventid"
 	"github.com/seambus/seambus/outbox"
 	"github.com/seambus/seambus/transport"
 )
@@ -27,16 +30,19 @@ const (
 	batchBytes  = 4 << 20
 )
 
-// Events are the events of one input, in its order.
+// Events are the validated events of one input, in their order.
 type Events struct {
-	form *Form
-	all  []raw
+	form  *Form
+	spool spool
 }
 
 // Len returns the number of events.
-func (e *Events) Len() int { return len(e.all) }
+func (e *Events) Len() int { return e.spool.count }
 
-// Check returns an error that names each line that a bus with these options would refuse on t. It sends nothing.
+// Close removes the temporary file, if there is one.
+func (e *Events) Close() error { return e.spool.close() }
+
+// Check returns an error that lists the lines that a bus with these options would reject on t. It sends nothing.
 func (e *Events) Check(ctx context.Context, t transport.Transport, opts ...bus.Option) error {
 	topic, err := e.topic()
 	if err != nil {
@@ -47,54 +53,83 @@ func (e *Events) Check(ctx context.Context, t transport.Transport, opts ...bus.O
 		return err
 	}
 	var bad problems
-	for _, one := range e.all {
+	err = e.spool.each(e.form, func(one raw) error {
 		bad.add(one.line, b.Publish(ctx, topic, one.event()))
-	}
-	return bad.err()
+		return ctx.Err()
+	})
+	return cmp.Or(err, bad.err())
 }
 
-// Publish sends the events directly. After an error it sends no further batch, and says what the broker has.
-func (e *Events) Publish(ctx context.Context, t transport.Transport, opts ...bus.Option) error {
+// Publish sends the events directly to the broker. It stops at the first batch that fails, and its
+// error says which events were published.
+//
+// No outbox contains these events, so package verify must not mistake them for a loss. It recognizes
+// the IDs that Publish generates. IDs from [Form] are passed to audit before their batch is sent.
+func (e *Events) Publish(ctx context.Context, t transport.Transport, audit func(ids []string), opts ...bus.Option) error {
 	b, err := bus.New(t, opts...)
 	if err != nil {
 		return err
 	}
-	return e.eachBatch(func(topic *event.Topic, first int, batch []event.Event) error {
-		err := b.Publish(ctx, topic, batch...)
+	return e.eachBatch(func(topic *event.Topic, sent int, batch []raw) error {
+		var chosen []string
+		for i := range batch {
+			if batch[i].id == "" {
+				batch[i].id = eventid.NewManual()
+			} else {
+				chosen = append(chosen, batch[i].id)
+			}
+		}
+		if chosen != nil {
+			audit(chosen)
+		}
+		err := b.Publish(ctx, topic, eventsOf(batch)...)
 		if err == nil {
 			return nil
 		}
-		accepted := first + slices.Min(slices.Collect(maps.Keys(transport.Failed(err, len(batch)))))
-		return fmt.Errorf("the first %d of %d events were published; those from line %d to line %d may be, and later ones are not: %w",
-			accepted, len(e.all), e.all[accepted].line, e.all[first+len(batch)-1].line, err)
+		accepted := slices.Min(slices.Collect(maps.Keys(transport.Failed(err, len(batch)))))
+		return fmt.Errorf("the first %d of %d events were published, those on lines %d to %d may have been, and later ones were not: %w",
+			sent+accepted, e.Len(), batch[accepted].line, batch[len(batch)-1].line, err)
 	})
 }
 
 // Record records all events in one transaction.
 func (e *Events) Record(ctx context.Context, box *outbox.Outbox) error {
 	return box.InTx(ctx, func(tx *sql.Tx) error {
-		return e.eachBatch(func(topic *event.Topic, _ int, batch []event.Event) error {
-			if err := box.Record(ctx, tx, topic, batch...); err != nil {
-				return fmt.Errorf("nothing was recorded: %w", err)
-			}
-			return nil
+		err := e.eachBatch(func(topic *event.Topic, _ int, batch []raw) error {
+			return box.Record(ctx, tx, topic, eventsOf(batch)...)
 		})
+		if err != nil {
+			return fmt.Errorf("nothing was recorded: %w", err)
+		}
+		return nil
 	})
 }
 
-// eachBatch calls send with the index of a batch's first event.
-func (e *Events) eachBatch(send func(topic *event.Topic, first int, batch []event.Event) error) error {
+// eachBatch calls send for each batch, with the number of events before it.
+func (e *Events) eachBatch(send func(topic *event.Topic, sent int, batch []raw) error) error {
 	topic, err := e.topic()
-	for first := 0; err == nil && first < len(e.all); {
-		var batch []event.Event
-		for size := 0; first+len(batch) < len(e.all) && len(batch) < batchEvents && size < batchBytes; {
-			next := e.all[first+len(batch)]
-			batch, size = append(batch, next.event()), size+len(next.payload)
-		}
-		err = send(topic, first, batch)
-		first += len(batch)
+	if err != nil {
+		return err
 	}
-	return err
+	var batch []raw
+	var sent, size int
+	return e.spool.each(e.form, func(one raw) error {
+		batch, size = append(batch, one), size+len(one.payload)
+		if len(batch) < batchEvents && size < batchBytes && sent+len(batch) < e.Len() {
+			return nil
+		}
+		err := send(topic, sent, batch)
+		batch, sent, size = nil, sent+len(batch), 0
+		return err
+	})
+}
+
+func eventsOf(batch []raw) []event.Event {
+	events := make([]event.Event, len(batch))
+	for i := range batch {
+		events[i] = batch[i].event()
+	}
+	return events
 }
 
 func (e *Events) topic() (*event.Topic, error) {

@@ -41,9 +41,31 @@ func ReadFile(path string, limit int) ([]byte, error) {
 func Read(r io.Reader, limit int) ([]byte, error) {
 	data, err := io.ReadAll(io.LimitReader(r, int64(limit)+1))
 	if len(data) > limit {
-		return data, fmt.Errorf("%w: at most %g MiB is read; check that this is the right file", ErrTooLarge, float64(limit)/(1<<20))
+		return data, tooLarge(limit)
 	}
 	return Text(data), err
+}
+
+func tooLarge(limit int) error {
+	return fmt.Errorf("%w: at most %g MiB is read; check that this is the right file", ErrTooLarge, float64(limit)/(1<<20))
+}
+
+// NewReader is the streaming form of [Read].
+func NewReader(r io.Reader, limit int) io.Reader {
+	return transform.NewReader(&limitedReader{r: r, limit: limit}, unicode.BOMOverride(transform.Nop))
+}
+
+type limitedReader struct {
+	r           io.Reader
+	limit, read int
+}
+
+func (l *limitedReader) Read(p []byte) (int, error) {
+	n, err := l.r.Read(p)
+	if l.read += n; l.read > l.limit {
+		return 0, tooLarge(l.limit)
+	}
+	return n, err
 }
 
 // Extent describes how much work a JSON text causes.

@@ -3,6 +3,7 @@ package outboxstore
 import (
 	"context"
 	"database/sql"
+	"fmt"
 	"time"
 
 	"github.com/seambus/seambus/internal/db/dbpool"
@@ -30,6 +31,27 @@ VALUES ({now}, $1, $2, $3, $4, $5, $6)`, n.By, n.Why, n.Action, n.Chosen, n.ID, 
 func (s *AuditLog) NoteSweep(ctx context.Context, by Note, n int64) error {
 	by.Action, by.Rows = string(Sweep), n
 	return s.note(ctx, s.db, by)
+}
+
+// NotePublished records that an operator publishes the events with these IDs without the outbox.
+func (s *AuditLog) NotePublished(ctx context.Context, topic, source string, ids []string) error {
+	q := new(dialect.Query)
+	q.Add(`INSERT INTO seambus_outbox_audit (at, who, why, action, chosen, event_id, rows_changed) VALUES `)
+	for i, id := range ids {
+		if i > 0 {
+			q.Add(`, `)
+		}
+		q.Add(`({now}, 'seambus publish', '', 'publish', ?, ?, 0)`, publishedAs(topic, source), id)
+	}
+	insert := s.Once(q.String())
+	return s.bounded.Pool.Do(ctx, func(ctx context.Context) error {
+		_, err := s.db.ExecContext(ctx, insert.Text, insert.Args(q.Args...)...)
+		return err
+	})
+}
+
+func publishedAs(topic, source string) string {
+	return fmt.Sprintf("topic %+q, source %+q", topic, source)
 }
 
 // List returns at most limit entries whose sequence number is higher than after, oldest first.

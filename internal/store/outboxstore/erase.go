@@ -33,7 +33,7 @@ const (
 	stateName = `CASE state WHEN 0 THEN 'pending' WHEN 1 THEN 'held' WHEN 2 THEN 'failed' WHEN 3 THEN 'published' ELSE 'discarded' END`
 	isErased  = `(state = 4 AND error_class = '` + metadata.Erased + `')`
 	ofEvent   = ` WHERE event_id = $1 AND topic = $2`
-	hasReason = `action <> 'erase' AND why <> '` + metadata.Erased + `'`
+	hasReason = `action NOT IN ('erase', 'publish') AND why <> '` + metadata.Erased + `'`
 )
 
 // EachOfKeys calls fn for the events of these keys. Like [Eraser.EachWithID] it begins with the

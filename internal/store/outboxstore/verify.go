@@ -208,3 +208,19 @@ func (o *Reader) Find(ctx context.Context, topic string, ids []string, recorded 
 	var at int64
 	return o.tables.Each(ctx, q.String(), q.Args, []any{&e.Source, &e.ID, &at}, func() { recorded[e] = o.tables.Time(at) })
 }
+
+// FindPublishedByHand adds to found those of the topic's events for which [AuditLog.NotePublished] was called.
+func (o *Reader) FindPublishedByHand(ctx context.Context, topic string, events []scan.Identity, found map[scan.Identity]bool) error {
+	ids, noted := make([]string, len(events)), make(map[[2]string]bool)
+	for i, e := range events {
+		ids[i] = e.ID
+	}
+	q := new(dialect.Query)
+	o.tables.LookUp(q, `event_id`, ids, `SELECT event_id, chosen FROM seambus_outbox_audit WHERE action = 'publish'`)
+	var id, chosen string
+	err := o.tables.Each(ctx, q.String(), q.Args, []any{&id, &chosen}, func() { noted[[2]string{id, chosen}] = true })
+	for _, e := range events {
+		found[e] = found[e] || noted[[2]string{e.ID, publishedAs(topic, e.Source)}]
+	}
+	return err
+}
