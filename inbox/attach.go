@@ -2,6 +2,7 @@ package inbox
 
 import (
 	"context"
+	"crypto/rand"
 	"fmt"
 	"time"
 
@@ -44,13 +45,14 @@ func (in *Inbox) Replay(cfg transport.SubscriberConfig) (transport.Subscriber, e
 	if in == nil {
 		return nil, fmt.Errorf("inbox: replay: %w", nilcheck.ErrInbox)
 	}
-	return in.replays.New(cfg)
+	return in.replays.New(cfg, nil)
 }
 
 // Attach connects a subscription of a bus to the inbox. It also returns the table in which the group
 // follows changes of broker.
 func (internals) Attach(in *Inbox, topic string, cfg transport.SubscriberConfig, t consume.Types) (consume.Attachment, *swap.Inbox, error) {
-	r, err := in.replays.New(cfg)
+	reader := rand.Text()[:readerLength]
+	r, err := in.replays.New(cfg, in.autoRedrive(cfg.Group, topic, reader, t.Read))
 	if err != nil {
 		return consume.Attachment{}, nil, err
 	}
@@ -63,7 +65,7 @@ func (internals) Attach(in *Inbox, topic string, cfg transport.SubscriberConfig,
 	}
 	sub := store.Subscription{Group: cfg.Group, Topic: topic}
 	attachment := consume.Attachment{
-		Inbox: &attached{in: in, group: cfg.Group}, Log: in.log,
+		Inbox: &attached{in: in, group: cfg.Group, reader: reader}, Log: in.log,
 		Replay: r, ShareRate: share, Database: in.probe, PoolAllows: in.poolAllows, Migrates: in.config.migrate,
 		Waits: func(ctx context.Context) error { return in.awaited(ctx, sub) },
 		Past: func(ctx context.Context) (consume.Past, error) {
@@ -94,8 +96,9 @@ func (internals) Attach(in *Inbox, topic string, cfg transport.SubscriberConfig,
 
 // attached is the inbox of one subscription of a bus. It implements [consume.Inbox].
 type attached struct {
-	in    *Inbox
-	group string
+	in     *Inbox
+	group  string
+	reader string // identifies this process in the marks of dead letters
 }
 
 func (a *attached) Handle(ctx context.Context, msgs []*message.Message, alone bool, fn consume.Call) error {
@@ -106,15 +109,19 @@ func (a *attached) Delay(msg *message.Message, d time.Duration) (bool, error) {
 	return a.in.delayMessage(msg, d, false)
 }
 
-func (a *attached) Letters(hold bool) event.DeadLetters { return busLetters{a.in, hold} }
+func (a *attached) Letters(hold bool) event.DeadLetters { return busLetters{a, hold} }
 
 type busLetters struct {
-	in   *Inbox
+	sub  *attached
 	hold bool
 }
 
 func (l busLetters) Put(ctx context.Context, letter *event.DeadLetter) error {
-	return l.in.put(ctx, letter, l.hold && letter.Key != "", false)
+	o := putOptions{holds: l.hold && letter.Key != ""}
+	if mayRedriveAutomatically(ctx) {
+		o.unreadableBy = l.sub.reader
+	}
+	return l.sub.in.put(ctx, letter, o)
 }
 
 // poolAllows is [consume.Attachment.PoolAllows].

@@ -36,10 +36,17 @@ import (
 // empty too, a new id. A letter without a source gets a suffix if its id is in use for a message whose
 // headers name another source.
 func (in *Inbox) Put(ctx context.Context, letter *event.DeadLetter) error {
-	return in.put(ctx, letter, false, consume.InPlainRouter(ctx))
+	return in.put(ctx, letter, putOptions{inRouter: consume.InPlainRouter(ctx)})
 }
 
-func (in *Inbox) put(ctx context.Context, letter *event.DeadLetter, holds, inRouter bool) error {
+// putOptions says how a dead letter is stored.
+type putOptions struct {
+	holds        bool   // it blocks its key
+	inRouter     bool   // the caller is a plain router
+	unreadableBy string // the process that could not read the event, or empty; see [store.Marks]
+}
+
+func (in *Inbox) put(ctx context.Context, letter *event.DeadLetter, o putOptions) error {
 	if in == nil {
 		return fmt.Errorf("inbox: park: %w", nilcheck.ErrInbox)
 	}
@@ -52,7 +59,7 @@ func (in *Inbox) put(ctx context.Context, letter *event.DeadLetter, holds, inRou
 	if letter.Message == nil {
 		return fmt.Errorf("inbox: park %.80q: the letter has no message", letter.ID)
 	}
-	p := toPark(tidy(in.withIDs(ctx, letter, holds)), string(store.GiveUp.To()), holds)
+	p := toPark(tidy(in.withIDs(ctx, letter, o.holds)), string(store.GiveUp.To()), o.holds)
 	if s := consume.From(ctx); s != nil && s.Outcome == consume.Dead && in.store.Shared() {
 		p.Time = time.Time{} // the subscription has just given up, and the retention counts by the database's clock
 	}
@@ -60,10 +67,10 @@ func (in *Inbox) put(ctx context.Context, letter *event.DeadLetter, holds, inRou
 	if env, ok := event.FromContext(ctx); ok && env.Source == letter.Source && (letter.ID == env.ID || strings.HasPrefix(letter.ID, env.ID+"#")) {
 		p.Type = cmp.Or(column(env.Type, nameBytes), p.Type) // the type may come from a decoder and not from the message
 	}
-	stored, err := in.putDead(ctx, p, inRouter)
+	stored, err := in.putDead(ctx, p, o)
 	if plain := errtext.ASCII(p.Reason); err != nil && plain != p.Reason && dialect.TroubleOf(err) == dialect.NoTrouble {
 		p.Reason = plain // the connection or the column may lack a character
-		stored, err = in.putDead(ctx, p, inRouter)
+		stored, err = in.putDead(ctx, p, o)
 	}
 	if err != nil {
 		return fmt.Errorf("inbox: park %.80q: %w", letter.ID, err)
@@ -75,14 +82,16 @@ func (in *Inbox) put(ctx context.Context, letter *event.DeadLetter, holds, inRou
 }
 
 // putDead stores a dead letter, if the state of its event allows it.
-func (in *Inbox) putDead(ctx context.Context, letter *store.Parked, inRouter bool) (stored bool, err error) {
+func (in *Inbox) putDead(ctx context.Context, letter *store.Parked, o putOptions) (stored bool, err error) {
 	err = in.transactFenced(ctx, func(tx *sql.Tx) error {
 		p := *letter
 		err := in.store.Parked.ChangeToLetter(ctx, tx, &p, func(r store.Record) (err error) {
-			stored, err = in.giveUp(ctx, tx, &p, r)
-			return err
+			if stored, err = in.giveUp(ctx, tx, &p, r); err != nil || !stored || o.unreadableBy == "" {
+				return err
+			}
+			return in.store.Marks.Set(ctx, tx, p.Event(), o.unreadableBy)
 		})
-		if err != nil || stored || inRouter || consume.From(ctx) == nil {
+		if err != nil || stored || o.inRouter || consume.From(ctx) == nil {
 			return err
 		}
 		return in.refuseUnpublished(ctx, tx, letter.Event()) // the subscription would acknowledge it as a duplicate
@@ -172,7 +181,7 @@ type holding struct{ in *Inbox }
 
 // Put stores the letter as Inbox.Put does, and holds its key in the same transaction.
 func (h holding) Put(ctx context.Context, letter *event.DeadLetter) error {
-	return h.in.put(ctx, letter, letter != nil && letter.Key != "", consume.InPlainRouter(ctx))
+	return h.in.put(ctx, letter, putOptions{holds: letter != nil && letter.Key != "", inRouter: consume.InPlainRouter(ctx)})
 }
 
 // Delay parks the event of msg for d, and later events of its key behind it. Use it if the

@@ -11,7 +11,7 @@ import (
 	"github.com/seambus/seambus/middleware"
 )
 
-// This file says where dead letters go, and whether they hold their keys.
+// This file says where dead letters go, whether they block their keys, and which of them this process can read.
 
 // DeadLetterTopic returns the topic for a subscription's dead letters if the bus has no inbox.
 func DeadLetterTopic(topic, group string) string { return topic + "_" + group + "_dead" }
@@ -44,4 +44,26 @@ func (s *Subscription) HoldsKeys() bool {
 // because one failed night would stop all later ones. A message without a key never does.
 func (s *Subscription) holds(msg *message.Message, key string) bool {
 	return key != metadata.SharedKey && (s.Settings.Holds || s.HoldsKeys() && msg.Metadata[header.Schedule] == "")
+}
+
+// Read implements [consume.Read]. A type that only ignore_unknown covers is not readable, because
+// otherwise a rollback would drop the stored events of the newer release.
+func (s *Subscription) Read(msg *message.Message) (err error) {
+	defer recoverPanic(&err)
+	event.Attach(msg, s.EnvelopeReader())
+	env, err := event.Of(msg)
+	if err != nil {
+		return err
+	}
+	_, named := s.Handlers[env.Type]
+	switch h := s.handlerOf(env.Type); {
+	case h == nil && !named:
+		return event.ErrUnknownType
+	case h != nil && (h.raw != nil || h == s.Copier): // these receive the payload as it is
+		return nil
+	}
+	if env, err = env.Decrypt(msg.Context(), s.Keys()); err == nil {
+		_, err = s.Topic.Decode(env)
+	}
+	return err
 }

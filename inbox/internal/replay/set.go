@@ -53,14 +53,15 @@ func NewSet(cfg Config) *Set {
 	}
 }
 
-// New returns the replay of a group. It starts when Subscribe is called.
-func (s *Set) New(cfg transport.SubscriberConfig) (consume.Replay, error) {
+// New returns the replay of a group. It starts when Subscribe is called. If background is not nil, it
+// runs from then on, until the replay stops taking events.
+func (s *Set) New(cfg transport.SubscriberConfig, background func(context.Context)) (consume.Replay, error) {
 	cfg, err := cfg.Complete()
 	if err != nil {
 		return nil, fmt.Errorf("inbox: replay: %w", err)
 	}
 	s.groups.Store(cfg.Group, nil)
-	return &replay{Config: s.cfg, set: s, group: cfg.Group, slots: make(chan struct{}, cfg.Concurrency), line: line{slots: cfg.Concurrency}}, nil
+	return &replay{Config: s.cfg, set: s, group: cfg.Group, background: background, slots: make(chan struct{}, cfg.Concurrency), line: line{slots: cfg.Concurrency}}, nil
 }
 
 // Has reports whether New was called for a group.

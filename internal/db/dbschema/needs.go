@@ -100,7 +100,7 @@ func (d Schema) featureNeeds(set string, use Use) []featureNeed {
 	case set == dialect.SetInbox:
 		const backfill = "old events of the broker may follow a backfill"
 		return []featureNeed{
-			{need{"seambus_audit", "topic", "ri"}, 0, "stale events and dead letters do not expire"},
+			{need{"seambus_audit", "topic", "ri"}, 0, "stale events and dead letters do not expire, and dead letters are not redriven automatically"},
 			{need{"seambus_retentions", "topic", "riu"}, BeginsWithNew, "bus.Watch and begin_with: new do not start, and other services do not see this inbox's retentions"},
 			{need{"seambus_past_keys", "topic", "rd"}, 0, backfill},
 			{need{"seambus_backfills", "topic", "r"}, 0, backfill},
