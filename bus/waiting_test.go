@@ -363,7 +363,7 @@ func TestRedriveDoesNotWaitForALaterEvent(t *testing.T) {
 			}
 			return errTomorrow
 		}
-		w.restart()
+		w.restart(bus.WithOnDead(bus.PassKey))
 		w.publish(placedEvent(1, 1), placedEvent(1, 2))
 		w.await("e-1.1:dead:1 e-1.2:ready:1")
 		fixed.Store(true)
