@@ -1,4 +1,4 @@
-// Package metadata reads the metadata of stored messages.
+// Package metadata reads and writes the metadata of stored messages.
 package metadata
 
 import (

@@ -1,4 +1,4 @@
-package sqllog
+package metadata
 
 import (
 	"encoding/json"
@@ -16,7 +16,7 @@ func TestMetadataIsStoredAsEncodingJSONWritesIt(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got, err := encodeMetadata(md); err != nil || got != string(want) {
+		if got, err := Encode(md); err != nil || got != string(want) {
 			t.Errorf("%s, %v; want %s", got, err, want)
 		}
 	}
