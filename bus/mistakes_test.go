@@ -117,6 +117,21 @@ func TestIdempotencyKeyOfAWholeBatchFailsTheCall(t *testing.T) {
 	}
 }
 
+func TestHeaderOfAWholeBatchFailsTheCall(t *testing.T) {
+	t.Parallel()
+	wrong := func(ctx context.Context, _ []placed) error {
+		t.Errorf("the handler got the header %q", event.Header(ctx, "tenant"))
+		return nil
+	}
+	if log := warningsOf(t, bus.OnBatch(wrong)); !strings.Contains(log, "a batch has no Header") {
+		t.Errorf("the log is %q", log)
+	}
+	right := bus.Each(func(ctx context.Context, _ placed) error { event.Header(ctx, "tenant"); return nil })
+	if log := warningsOf(t, bus.OnBatch(right)); log != "" {
+		t.Errorf("with Each the log is %q", log)
+	}
+}
+
 func TestHandlerOfAPointerIsToldToTakeTheValue(t *testing.T) {
 	t.Parallel()
 	b := newBus(t, newMemory(t))

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 
+	"github.com/seambus/seambus/internal/events/batchctx"
 	"github.com/seambus/seambus/internal/events/header"
 )
 
@@ -57,9 +58,14 @@ func (e *Envelope) addHeaders(ctx context.Context) error {
 
 // Header returns a header of the event that the handler with this ctx is handling. The name's case counts.
 // It returns "" if the event has no such header, and outside a handler.
+//
+// Header panics with the context of a whole batch, whose events may have different headers. The bus
+// treats the panic as a failed attempt. bus.Each and bus.Contexts give each event its own context.
 func Header(ctx context.Context, name string) string {
 	p, ok := ctx.Value(envelopeKey{}).(*parsed)
 	switch {
+	case !ok && batchctx.In(ctx): // an empty value would look like a missing header, and be stored
+		panic("event: a batch has no Header: pass the context of one event, from bus.Each or bus.Contexts")
 	case !ok || p.env == nil:
 		return ""
 	case p.env.Metadata != nil:

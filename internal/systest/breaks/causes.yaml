@@ -29,8 +29,8 @@
 
 - promise: A batch handler never gets an empty idempotency key.
   file: bus/errors.go
-  old: 'dispatch.InBatch(ctx)'
-  new: 'dispatch.InBatch(context.TODO())'
+  old: 'batchctx.In(ctx)'
+  new: 'batchctx.In(context.TODO())'
   package: bus
   test: TestIdempotencyKeyOfAWholeBatchFailsTheCall
 
