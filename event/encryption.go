@@ -21,11 +21,21 @@ type Keys interface {
 	Key(ctx context.Context, name string) ([]byte, error)
 }
 
-// WithEncryption returns a copy of t whose payloads are encrypted by [Topic.Encode], and decrypted only
-// for the handler. Id, type, partition key and headers stay readable. If keys is nil, Encode returns an error.
+// WithRequiredEncryption returns a copy of t whose events are never sent unencrypted. Put it into the
+// declaration that producers and consumers share:
 //
-// [Topic.Decode] still decodes plain events. A bus makes one a dead letter if it was recorded more than
-// 24 hours after the group got its first encrypted event; see [AcceptPlain].
+//	var Customers = event.NewTopic("customers", CustomerAdded{}).WithRequiredEncryption()
+//
+// Each service supplies the keys under encryption in its config file, or with [Topic.WithEncryption].
+// In a service that forgets them, Record and Publish fail instead of leaking the payload.
+func (t *Topic) WithRequiredEncryption() *Topic { return t.WithEncryption(t.keys) }
+
+// WithEncryption returns a copy of t whose payloads are encrypted by [Topic.Encode], and decrypted only
+// for the handler. Id, type, partition key and headers stay readable. If keys is nil, Encode returns an
+// error; see [Topic.WithRequiredEncryption].
+//
+// Unencrypted events are still decoded and handled, because refusing them would not undo the leak. The
+// bus reports their producer in its health and in seambus status; see [AcceptPlain].
 //
 // The error of a handler may quote the payload, so the bus hides its text; see [Disclose].
 //
@@ -41,8 +51,8 @@ func (t *Topic) WithEncryption(keys Keys) *Topic {
 	return &u
 }
 
-// AcceptPlain returns keys with which handlers and watchers accept plain events of any time. Use it while
-// a producer of the topic does not encrypt. Events are still encrypted by [Topic.Encode].
+// AcceptPlain returns keys with which a consumer does not report unencrypted events. Use it if a
+// producer of the topic is not meant to encrypt. Events are still encrypted by [Topic.Encode].
 func AcceptPlain(keys Keys) Keys { return acceptingPlain{orNoKeys(keys)} }
 
 type acceptingPlain struct{ Keys }
