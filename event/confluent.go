@@ -19,7 +19,7 @@ const (
 // Confluent returns a [Decoder] for JSON and protobuf from the serializers of Confluent's Schema
 // Registry. It removes their framing from the payload, if there is one. Then it reads the envelope
 // with next, or with [FromMessage] if next is nil. An envelope without a type gets defaultType,
-// unless its message is a tombstone: a message without a payload is then a contract break.
+// unless its message is a tombstone: a message without a payload keeps an unknown type; see [Decoder].
 //
 // The decoder does not ask the registry, and cannot read Avro. If a topic has several types and its
 // messages have no ce_type, next must set the type. It finds the framing's values in the metadata:
@@ -38,7 +38,7 @@ func Confluent(defaultType string, next Decoder) Decoder {
 			return env, err
 		}
 		if msg != nil && len(msg.Payload) == 0 { // protobuf would read it as an event without fields
-			return nil, Contract(errors.New("event: the message has neither a type nor a payload: if it is a tombstone, give it a type in the decoder that Confluent calls"))
+			return nil, Contract(fmt.Errorf("event: %w; pass that decoder to event.Confluent", errTombstone))
 		}
 		typed := *env // next may share its envelope
 		typed.Type = defaultType

@@ -44,6 +44,10 @@ type Envelope struct {
 	// valid version.
 	Version    uint64
 	HasVersion bool
+	// OptionalFields lists the JSON paths that the producer's type may omit, as in "coupon,lines.note",
+	// or is "-" if there are none. It lets [Topic.Decode] distinguish an omitted field from a renamed
+	// one. If it is empty, the header seambus_optional in Metadata applies.
+	OptionalFields string
 	// Metadata holds all other headers, including the trace context. It may be nil.
 	Metadata map[string]string
 	// Data is the payload. Nil and empty data are the same on the wire.
@@ -80,6 +84,9 @@ func (e *Envelope) writeTo(md message.Metadata) {
 	set(header.SchemaVersion, e.SchemaVersion)
 	if metadata.KeyText(md[MetaPartitionKey]) != e.PartitionKey { // keep the original bytes of a key that PartitionKey stands for
 		set(MetaPartitionKey, e.PartitionKey)
+	}
+	if e.OptionalFields != "" {
+		md[header.Optional] = e.OptionalFields
 	}
 	set(header.CorrelationID, e.CorrelationID)
 	set(header.CausationID, e.CausationID)
@@ -124,7 +131,7 @@ func (e *Envelope) read(msg *message.Message) error {
 	*e = Envelope{
 		ID: cmp.Or(md[MetaID], msg.UUID), Source: md[header.Source], Type: md[header.Type], Subject: md[header.Subject],
 		ContentType: md[header.ContentType], SchemaVersion: md[header.SchemaVersion], PartitionKey: metadata.KeyText(md[MetaPartitionKey]),
-		CorrelationID: md[header.CorrelationID], CausationID: md[header.CausationID],
+		CorrelationID: md[header.CorrelationID], CausationID: md[header.CausationID], OptionalFields: md[header.Optional],
 		Metadata: md, Data: data,
 	}
 	if err := e.checkRead(msg); err != nil {
@@ -211,6 +218,9 @@ func WithSequence(msg *message.Message) (*Envelope, error) {
 // recognise a second delivery of the event. The error's text is logged, without the data that wrapped
 // errors of encoding/json quote. Decode with [JSON.Unmarshal] to get errors that name the field.
 //
+// A tombstone, which has neither a type nor a payload, has an unknown type unless the decoder gives it
+// one. So bus.WithIgnoreUnknown and bus.OnAny apply to it, even if the decoder returns an error.
+//
 // If a system that the decoder needs is down, return [Unavailable]. The message then waits where it is.
 type Decoder func(*message.Message) (*Envelope, error)
 
@@ -246,6 +256,7 @@ func Attach(msg *message.Message, decode Decoder) {
 		p.env, p.err = callDecoder(decode, msg)
 		p.dropIDOfNothing(decode)
 		p.checkDecoded()
+		p.explainTombstone()
 	}
 	if p.err != nil {
 		p.env, p.err = nil, unreadable(jsonfields.Unquote(p.err, nil, nil))
@@ -325,6 +336,16 @@ func (p *parsed) checkDecoded() {
 		if p.env.ID == "" && p.msg.UUID == "" {
 			p.err = fmt.Errorf("%w; the message has no UUID, so a decoder must take the id from the body or a header, without msg.UUID", p.err)
 		}
+	}
+}
+
+// explainTombstone adds the remedies to the error of a decoder that has refused a tombstone.
+func (p *parsed) explainTombstone() {
+	if p.err == nil || errors.Is(p.err, ErrUnavailable) || errors.Is(p.err, errTombstone) || p.env != nil && p.env.Type != "" {
+		return
+	}
+	if header.IsTombstone(p.msg.Metadata, p.msg.Payload) {
+		p.err = fmt.Errorf("%w; the decoder refused it: %w", errTombstone, p.err)
 	}
 }
 

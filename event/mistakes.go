@@ -74,7 +74,7 @@ func (t *Topic) checkType(rt reflect.Type, use jsonfields.Use) error {
 	return err
 }
 
-// mistakes knows only the codecs of this module.
+// mistakes knows only the codecs of this module, and those that embed them.
 func (t *Topic) mistakes(rt reflect.Type, use jsonfields.Use) (all []string) {
 	ptr := reflect.PointerTo(rt)
 	for _, optional := range optionalMethods {
@@ -85,7 +85,11 @@ func (t *Topic) mistakes(rt reflect.Type, use jsonfields.Use) (all []string) {
 				want.Name, rt, got, want.Type))
 		}
 	}
-	for _, loss := range jsonfields.LossesIn[JSON](t.Codec(rt), rt, use) {
+	codec := t.Codec(rt)
+	for _, loss := range jsonfields.LossesIn(codec, rt, use) {
+		if embedsJSON(codec) {
+			loss += fmt.Sprintf(" (if the codec %T supports this, it must not embed event.JSON)", codec)
+		}
 		all = append(all, rt.String()+" does not arrive whole: "+loss)
 	}
 	return all

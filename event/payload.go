@@ -2,10 +2,12 @@ package event
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
 	"reflect"
 	"strings"
 
+	"github.com/seambus/seambus/internal/events/header"
 	"github.com/seambus/seambus/internal/events/jsonfields"
 )
 
@@ -46,20 +48,38 @@ func (t *Topic) checkRequired(codec Codec, data []byte, rt reflect.Type) error {
 	return jsonfields.Unquote(err, nil, nil)
 }
 
-// checkNames returns an error if data, from which e was decoded, seems to have other names than the type of
-// e. Another codec for JSON may have other rules for names.
-func checkNames(codec Codec, data []byte, e reflect.Value) error {
-	if _, standard := codec.(JSON); !standard {
+// checkNames returns an error if the payload of env, from which e was decoded, seems to use other
+// names than the type of e. A codec that neither is nor embeds [JSON] has its own rules for names.
+func checkNames(codec Codec, env *Envelope, e reflect.Value) error {
+	if !jsonfields.IsCodec(codec) {
 		return nil
 	}
-	switch lacking, foreign := jsonfields.Renamed(e, trimMark(data)); {
+	optional := cmp.Or(env.OptionalFields, env.Metadata[header.Optional])
+	switch lacking, foreign := jsonfields.Renamed(e, trimMark(env.Data), optional); {
+	case len(lacking) == 0 && !foreign, embedsJSON(codec) && !isPlainJSON(env.Data, e):
+		return nil
 	case len(lacking) > 0:
 		return Disclose(fmt.Errorf("the event has unknown fields, and lacks the required fields %s: "+
 			"use the producer's names, or add omitempty if the fields are optional; then redrive the event", strings.Join(lacking, ", ")))
-	case foreign:
+	default:
 		return Disclose(fmt.Errorf("the event has only fields that %s does not know: use the producer's names, and redrive the event", e.Type()))
 	}
-	return nil
+}
+
+// embedsJSON reports whether codec is a user's codec that embeds [JSON].
+func embedsJSON(codec Codec) bool {
+	switch codec.(type) {
+	case JSON, *JSON:
+		return false
+	}
+	return jsonfields.IsCodec(codec)
+}
+
+// isPlainJSON reports whether [JSON] decodes data to the value e. It does not if a codec compresses
+// payloads, or replaces them with references to a bucket.
+func isPlainJSON(data []byte, e reflect.Value) bool {
+	plain := reflect.New(e.Type())
+	return JSON{}.Unmarshal(data, plain.Interface()) == nil && reflect.DeepEqual(plain.Elem().Interface(), e.Interface())
 }
 
 // usualMedia returns the name under which the codecs of this module know a media type.

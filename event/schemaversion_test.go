@@ -38,7 +38,11 @@ func (r *ownReceipt) UnmarshalJSON(data []byte) error {
 }
 
 // otherJSON may have other rules for names than encoding/json.
-type otherJSON struct{ event.JSON }
+type otherJSON struct{}
+
+func (otherJSON) ContentType() string                { return event.JSON{}.ContentType() }
+func (otherJSON) Marshal(v any) ([]byte, error)      { return event.JSON{}.Marshal(v) }
+func (otherJSON) Unmarshal(data []byte, v any) error { return event.JSON{}.Unmarshal(data, v) }
 
 const handled, warned, refused = "handled", "warned", "refused"
 

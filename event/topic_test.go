@@ -144,7 +144,8 @@ func TestDecodeErrorsAreContractBreaks(t *testing.T) {
 		says string
 	}{
 		"unknown type":         {event.Envelope{Type: "order.lost"}, `"order.lost"`},
-		"no type":              {event.Envelope{}, "names no event type"},
+		"no type":              {event.Envelope{Data: []byte("{}")}, "names no event type"},
+		"tombstone":            {event.Envelope{}, "tombstone"},
 		"unknown content type": {event.Envelope{Type: "order.placed", ContentType: "application/xml"}, "application/xml"},
 		"bad content type":     {event.Envelope{Type: "order.placed", ContentType: ";"}, "content-type"},
 		"garbage":              {event.Envelope{Type: "order.placed", Data: []byte("\x00")}, "invalid character"},

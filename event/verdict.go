@@ -61,6 +61,14 @@ func unreadable(err error) error {
 	return Contract(err)
 }
 
+// unencodable marks an error of encoding as permanent, unless it says that the event is not its cause.
+func unencodable(err error) error {
+	if errors.Is(err, ErrUnavailable) {
+		return err
+	}
+	return Permanent(err)
+}
+
 // Unavailable says that the event is not the cause of err: a system that the handler needs is down, or
 // asks for fewer calls. The attempt does not count, until the event has waited for four hours (see
 // bus.WithOutageWait). To give a time, put [RetryAfter] around it. [Permanent] overrides it.

@@ -24,6 +24,8 @@ import (
 
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
+
+	"github.com/seambus/seambus/event"
 )
 
 // Codec encodes events that embed a protobuf message, in protobuf's binary format. Pass it to
@@ -86,12 +88,13 @@ func fill(m protoreflect.Message, path string, outer []protoreflect.FullName, va
 func (Codec) Marshal(v any) ([]byte, error) {
 	m, ok := v.(proto.Message)
 	if !ok {
-		return nil, fmt.Errorf("protoevent: %T does not embed a protobuf message", v)
+		return nil, event.Permanent(fmt.Errorf("protoevent: %T does not embed a protobuf message", v))
 	}
 	if !m.ProtoReflect().IsValid() {
-		return nil, fmt.Errorf("protoevent: the message of %T is nil", v)
+		return nil, event.Permanent(fmt.Errorf("protoevent: the message of %T is nil", v))
 	}
-	return proto.MarshalOptions{Deterministic: true}.Marshal(m)
+	data, err := proto.MarshalOptions{Deterministic: true}.Marshal(m)
+	return data, event.Permanent(err)
 }
 
 // Unmarshal decodes data into a new message and embeds that in the event that v points to. Unknown

@@ -43,6 +43,8 @@ const (
 	// Schedule holds the name of the schedule that has recorded the event. The dead letter of such an
 	// event does not hold its key.
 	Schedule = "seambus_schedule"
+	// Optional lists the paths that the producer may omit from a JSON payload; see jsonfields.Optional.
+	Optional = "seambus_optional"
 	// Inserted marks an event without a version that another program has inserted into the outbox. The relay
 	// gives it the attributes of a recorded event, but its body may have a version.
 	Inserted = "seambus_inserted"

@@ -32,6 +32,8 @@ type Field struct {
 	anyCase bool  // the name may have another case in a payload
 	place   []int // in the stand-in of the outermost struct
 	index   []int // in the outermost struct itself
+
+	declaredIn reflect.Type // the struct itself, or one that is embedded in it
 }
 
 // Required reports whether each payload must have the field.
@@ -97,6 +99,7 @@ func (c *collector) standIn(rt reflect.Type, outer []reflect.Type, behind []refl
 		case !isInlined(f):
 			field, standIn := describe(f)
 			field.Behind, field.place, field.index = behind, at, slices.Concat(index, f.Index)
+			field.declaredIn = rt
 			c.all, fields = append(c.all, field), append(fields, standIn)
 		case inner.Kind() == reflect.Struct && !slices.Contains(outer, inner): // an inlined map has no fixed names
 			pointers := behind

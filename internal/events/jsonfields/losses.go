@@ -19,13 +19,25 @@ const (
 	Receives
 )
 
-// LossesIn describes the parts of rt that do not arrive with a codec. It knows the codec of the type
-// JSON, which uses encoding/json, and that of package protoevent. For others it returns nothing.
-func LossesIn[JSON any](codec any, rt reflect.Type, use Use) []string {
-	switch codec.(type) {
-	case interface{ MessageName(rt reflect.Type) string }:
+// Codec marks a codec that uses encoding/json. event.JSON embeds it, so a codec that embeds
+// event.JSON is marked too.
+type Codec struct{}
+
+func (Codec) usesJSON() {}
+
+// IsCodec reports whether codec embeds [Codec].
+func IsCodec(codec any) bool {
+	_, ok := codec.(interface{ usesJSON() })
+	return ok
+}
+
+// LossesIn describes the parts of rt that do not arrive with a codec. It knows the codecs that
+// [IsCodec] accepts, and that of package protoevent. For others it returns nothing.
+func LossesIn(codec any, rt reflect.Type, use Use) []string {
+	if _, proto := codec.(interface{ MessageName(rt reflect.Type) string }); proto {
 		return besideMessage(rt)
-	case JSON:
+	}
+	if IsCodec(codec) {
 		return losses(rt, use)
 	}
 	return nil

@@ -1,10 +1,13 @@
 package jsonfields
 
 import (
+	"encoding/json"
 	"reflect"
 	"slices"
 	"strings"
 	"time"
+	"unicode"
+	"unicode/utf8"
 )
 
 // Limits of the paths in errors.
@@ -25,30 +28,38 @@ var ownsForm = cached(func(rt reflect.Type) bool { return WritesItself(rt) || re
 // missing unless the Go type can be nil. Missing does not look into types with their own marshal
 // methods. The paths contain nothing from data, so they can be logged.
 func Missing(rt reflect.Type, data []byte) ([]string, error) {
-	var m missing
-	err := m.search(rt, data)
-	return m.found, err
+	if !json.Valid(data) { // a codec may accept text after the value
+		if err := decodeNumbers(data, new(json.RawMessage)); err != nil {
+			return nil, err
+		}
+	}
+	m := missing{scanner: scanner{data: data}, event: rt}
+	m.search()
+	return m.found, nil
 }
 
-// Renamed finds signs that the JSON in data, from which v was decoded, has other names than the type of v.
-// lacking has the paths of the absent fields in each object that also has an unknown member. Only required
-// fields that cannot be nil count, and a null counts as present. foreign is true if the outermost object has
-// members and its struct has fields, but they share no name.
+// Renamed finds signs that the JSON in data, from which v was decoded, uses other names than the
+// type of v. optional is the producer's list from [Optional], or empty if it sent none.
 //
-// Renamed parses data only if v is zero, or has a zero in such a field.
-func Renamed(v reflect.Value, data []byte) (lacking []string, foreign bool) {
+// lacking contains the paths of the required fields that seem to be renamed. Such a field is absent
+// (a null counts as present), its object has an unknown member, and one of these is true:
+//
+//   - That member is another spelling of the field's name.
+//   - The producer's list does not cover the field.
+//   - There is no list, the field cannot be nil, and its struct is not from a library.
+//
+// foreign is true if the outermost object has members and its struct has fields, but they share no
+// name. Renamed reads data only if v is zero, or has a zero in a required field.
+func Renamed(v reflect.Value, data []byte, optional string) (lacking []string, foreign bool) {
 	if !v.IsZero() && !hasZero(v) {
 		return nil, false
 	}
-	m := missing{onlyRenamed: true}
-	_ = m.search(v.Type(), data) // an event without data has no names
+	m := missing{scanner: scanner{data: data}, event: v.Type(), onlyRenamed: true, optional: optional}
+	m.search()
 	return m.found, m.foreign
 }
 
-// needsValue reports whether a zero in f may stand for a value that has not arrived.
-func (f *Field) needsValue() bool { return f.Required() && !canBeNil(f.Type) }
-
-// hasZero reports whether v has a zero in a field that needs a value, at any depth.
+// hasZero reports whether v has a zero in a required field, at any depth.
 func hasZero(v reflect.Value) bool {
 	if !mayHaveFields(v.Type()) {
 		return false
@@ -70,7 +81,7 @@ func hasZero(v reflect.Value) bool {
 		}
 	case reflect.Struct:
 		for _, f := range Fields(v.Type()) {
-			if field, err := v.FieldByIndexErr(f.index); err == nil && (f.needsValue() && field.IsZero() || hasZero(field)) {
+			if field, err := v.FieldByIndexErr(f.index); err == nil && (f.Required() && field.IsZero() || hasZero(field)) {
 				return true
 			}
 		}
@@ -88,40 +99,43 @@ func isComposite(rt reflect.Type) bool {
 	return k == reflect.Struct || k == reflect.Pointer || k == reflect.Slice || k == reflect.Array || k == reflect.Map
 }
 
+// missing compares a payload with the event type into which it was decoded.
 type missing struct {
+	scanner
+
+	event       reflect.Type
 	onlyRenamed bool // see [Renamed]
+	optional    string
 
-	path, found []string
-	foreign     bool
+	found   []string
+	foreign bool
 }
 
-func (m *missing) search(rt reflect.Type, data []byte) error {
-	var value any
-	if err := decodeNumbers(data, &value); err != nil { // a float64 cannot hold every number
-		return err
+// element is the part of a path that enters a list. The other parts are anyMember and the names of
+// fields.
+const element = "[]"
+
+func (m *missing) search() {
+	if m.peek() != 'n' { // the codec decides whether the whole event may be null
+		m.value(m.event, m.event, make([]string, 0, maxPath))
 	}
-	m.value(rt, value)
 	slices.Sort(m.found)
-	return nil
 }
 
-func (m *missing) add(last string) {
-	path := strings.TrimPrefix(strings.Join(m.path[max(0, len(m.path)-maxPath):], "")+last, ".")
-	if len(m.found) < maxMissing && !slices.Contains(m.found, path) {
-		m.found = append(m.found, path)
-	}
-}
-
-func (m *missing) enter(part string, rt reflect.Type, value any) {
-	if value == nil {
-		if !m.onlyRenamed && !allowsNull(rt) {
-			m.add(part)
-		}
+func (m *missing) add(path []string) {
+	if len(m.found) == maxMissing {
 		return
 	}
-	m.path = append(m.path, part)
-	m.value(rt, value)
-	m.path = m.path[:len(m.path)-1]
+	var b strings.Builder
+	for _, part := range path[max(0, len(path)-maxPath-1):] {
+		if b.Len() > 0 && part != element && part != anyMember {
+			b.WriteByte('.')
+		}
+		b.WriteString(part)
+	}
+	if !slices.Contains(m.found, b.String()) {
+		m.found = append(m.found, b.String())
+	}
 }
 
 func canBeNil(rt reflect.Type) bool {
@@ -132,50 +146,120 @@ func allowsNull(rt reflect.Type) bool {
 	return canBeNil(rt) || rt != reflect.TypeFor[time.Time]() && (WritesJSON(rt) || readsJSON(rt))
 }
 
-func (m *missing) value(rt reflect.Type, value any) {
-	list, _ := value.([]any)
-	object, _ := value.(map[string]any)
-	if list == nil && object == nil {
+// value consumes the next value, which was decoded into rt. owner is the innermost named type
+// around it, in whose declaration an anonymous struct has its tags.
+func (m *missing) value(rt, owner reflect.Type, path []string) {
+	token := m.peek()
+	if token == 'n' && !m.onlyRenamed && !allowsNull(rt) {
+		m.add(path)
+	}
+	if token != '{' && token != '[' {
+		m.skip()
 		return
 	}
-	if rt.Kind() != reflect.Pointer && ownsForm(rt) {
-		return
-	}
-	switch rt.Kind() { //nolint:exhaustive // the others contain no fields
-	case reflect.Pointer:
-		m.value(rt.Elem(), value)
-	case reflect.Slice, reflect.Array:
-		for _, v := range list {
-			m.enter("[]", rt.Elem(), v)
+	rt = behindPointers(rt)
+	owner = namedOr(rt, owner)
+	switch kind := rt.Kind(); {
+	case !mayHaveFields(rt) && m.onlyRenamed, ownsForm(rt):
+		m.skip()
+	case token == '{' && kind == reflect.Struct:
+		m.object(Fields(rt), owner, path)
+	case token == '{' && kind == reflect.Map:
+		for m.enter(); m.more(); {
+			m.skip() // the key
+			m.value(rt.Elem(), owner, append(path, anyMember))
 		}
-	case reflect.Map:
-		for _, v := range object {
-			m.enter("{}", rt.Elem(), v)
+	case token == '[' && (kind == reflect.Slice || kind == reflect.Array):
+		for m.enter(); m.more(); {
+			m.value(rt.Elem(), owner, append(path, element))
 		}
-	case reflect.Struct:
-		m.object(Fields(rt), object)
+	default:
+		m.skip()
 	}
 }
 
-func (m *missing) object(fields []*Field, object map[string]any) {
-	present, hasUnknown := make([]bool, len(fields)), false
-	for name, v := range object {
+func namedOr(rt, outer reflect.Type) reflect.Type {
+	if rt.PkgPath() == "" {
+		return outer
+	}
+	return rt
+}
+
+// presence says what an object contains for one field.
+type presence uint8
+
+const (
+	absent presence = iota
+	respelled
+	present
+)
+
+func (m *missing) object(fields []*Field, owner reflect.Type, path []string) {
+	var usual [128]presence // keeps the slice on the stack
+	seen := usual[:min(len(fields), len(usual))]
+	if len(fields) > len(usual) {
+		seen = make([]presence, len(fields))
+	}
+	hasUnknown := false
+	for m.enter(); m.more(); {
+		name := string(m.name())
 		i := named(fields, name)
 		if i < 0 {
 			hasUnknown = true
+			markRespelled(fields, seen, name)
+			m.skip()
 			continue
 		}
-		present[i] = true
-		if v != nil || fields[i].Required() {
-			m.enter("."+fields[i].JSON, fields[i].Type, v)
+		seen[i] = present
+		if f := fields[i]; f.Required() || m.peek() != 'n' {
+			m.value(f.Type, namedOr(f.declaredIn, owner), append(path, f.JSON))
+		} else {
+			m.skip()
 		}
 	}
-	if len(m.path) == 0 {
-		m.foreign = hasUnknown && len(fields) > 0 && !slices.Contains(present, true)
+	if len(path) == 0 {
+		m.foreign = hasUnknown && len(fields) > 0 && !slices.Contains(seen, present)
 	}
 	for i, f := range fields {
-		if !present[i] && f.Required() && (!m.onlyRenamed || hasUnknown && f.needsValue()) {
-			m.add("." + f.JSON)
+		if seen[i] == present || !f.Required() {
+			continue
 		}
+		at := append(path, f.JSON) //nolint:gocritic // path is a stack, and at does not outlive this iteration
+		if !m.onlyRenamed || seen[i] == respelled || hasUnknown && !m.mayOmit(f, owner, at) {
+			m.add(at)
+		}
+	}
+}
+
+// mayOmit reports whether a required field may be absent from an object with an unknown member.
+func (m *missing) mayOmit(f *Field, owner reflect.Type, path []string) bool {
+	if m.optional != "" {
+		return covers(m.optional, path)
+	}
+	return canBeNil(f.Type) || !isTaggable(namedOr(f.declaredIn, owner), m.event)
+}
+
+// markRespelled marks the absent fields of which name is another spelling.
+func markRespelled(fields []*Field, seen []presence, name string) {
+	for i, f := range fields {
+		if seen[i] == absent && f.Required() && sameSpelling(f.JSON, name) {
+			seen[i] = respelled
+		}
+	}
+}
+
+// sameSpelling reports whether two names are equal apart from case, '_' and '-'.
+func sameSpelling(a, b string) bool {
+	for {
+		a, b = strings.TrimLeft(a, "_-"), strings.TrimLeft(b, "_-")
+		if a == "" || b == "" {
+			return a == b
+		}
+		x, xSize := utf8.DecodeRuneInString(a)
+		y, ySize := utf8.DecodeRuneInString(b)
+		if unicode.ToLower(x) != unicode.ToLower(y) {
+			return false
+		}
+		a, b = a[xSize:], b[ySize:]
 	}
 }

@@ -79,7 +79,7 @@ func Of(topic *event.Topic) (*Contract, error) {
 
 func (c *Contract) addType(topic *event.Topic, wire string) (errs []error) {
 	rt, _ := topic.GoType(wire)
-	for _, loss := range jsonfields.LossesIn[event.JSON](topic.Codec(rt), rt, jsonfields.Sends|jsonfields.Receives) {
+	for _, loss := range jsonfields.LossesIn(topic.Codec(rt), rt, jsonfields.Sends|jsonfields.Receives) {
 		errs = append(errs, errors.New(loss))
 	}
 	if len(errs) > 0 {

@@ -165,8 +165,12 @@ type versioned struct{ raw }
 
 func (e versioned) AggregateVersion() uint64 { return e.version }
 
-// verbatim is the codec of [raw].
-type verbatim struct{ event.JSON }
+// verbatim is the codec of [raw]. It does not embed [event.JSON], because the fields of raw are not
+// those of the payload.
+type verbatim struct{}
+
+func (verbatim) ContentType() string                { return event.JSON{}.ContentType() }
+func (verbatim) Unmarshal(data []byte, v any) error { return event.JSON{}.Unmarshal(data, v) }
 
 func (verbatim) Marshal(v any) ([]byte, error) {
 	if e, ok := v.(versioned); ok {

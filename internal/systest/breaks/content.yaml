@@ -7,7 +7,7 @@
 
 - promise: Seambus reports a field that cannot be encoded.
   file: event/mistakes.go
-  old: jsonfields.LossesIn[JSON](t.Codec(rt), rt, use)
-  new: jsonfields.LossesIn[JSON](nil, rt, use)
+  old: jsonfields.LossesIn(codec, rt, use)
+  new: jsonfields.LossesIn(nil, rt, use)
   package: internal/ops/contract
   test: TestTopicAndContractReportTheSameLosses
