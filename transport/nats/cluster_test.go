@@ -138,7 +138,7 @@ func TestLargestMessageCrossesALeafNode(t *testing.T) {
 	await.Success(t, "the link to the hub", func() error { return s.Examine(t.Context(), transport.Needs{}) })
 	tr := open(t, s)
 	large := keyed("a", "a1")
-	large.Payload = make([]byte, len(large.Payload)+s.MaxMessageBytes-size(large))
+	large.Payload = make([]byte, len(large.Payload)+s.MaxMessageBytes-s.size(large))
 	must(t, tr.Publisher().Publish("orders", large))
 	publish(t, tr, "a2")
 

@@ -28,6 +28,9 @@ type Settings struct {
 	MaxMessageBytes int              `config:"max_message_bytes,size" min:"1000B" max:"64MiB" doc:"Largest message, payload and headers together. At most the server's max_payload."`
 	MaxWaiting      int              `config:"max_waiting" min:"1" doc:"Maximum number of unfinished messages of a partition in this process. At this number, or at 8 MiB, the process stops reading the partition until some are finished. If this key is not set, read_ahead may stop it earlier."`
 
+	// CloudEventsPrefix is "ce_" or "ce-". Empty means "ce_".
+	CloudEventsPrefix string `config:"cloudevents_prefix" enum:"ce_|ce-" doc:"Prefix of the CloudEvents headers in published messages. Set ce- for consumers that use the CloudEvents NATS binding, after all Seambus consumers of these topics have been upgraded to a version with this setting. Both prefixes are always read."`
+
 	// NoTLS allows a password or token without TLS. A file sets it with tls: false.
 	NoTLS bool
 	// ClientOptions are applied after the options that the other settings imply.
@@ -52,7 +55,7 @@ func Driver() transport.Settings { return Defaults() }
 
 // Defaults returns the default settings for these servers.
 func Defaults(servers ...string) *Settings {
-	return &Settings{Servers: servers, Lease: 15 * time.Second, MaxMessageBytes: 1 << 20, MaxWaiting: defaultMaxWaiting}
+	return &Settings{Servers: servers, Lease: 15 * time.Second, MaxMessageBytes: 1 << 20, MaxWaiting: defaultMaxWaiting, CloudEventsPrefix: metadataPrefix}
 }
 
 // Scheme returns "nats".
@@ -62,7 +65,7 @@ func (*Settings) Scheme() string { return "nats" }
 func (s *Settings) Capabilities() transport.Capabilities {
 	return transport.Capabilities{
 		Name: "nats", Durable: true, MaxDelay: maxDelay, LongDelay: longDelay,
-		Limits: transport.Limits{MessageBytes: s.MaxMessageBytes, Size: size},
+		Limits: transport.Limits{MessageBytes: s.MaxMessageBytes, Size: s.size},
 	}
 }
 
@@ -97,6 +100,7 @@ func (s *Settings) Check() error {
 	check(s.Lease >= time.Second, "lease", fmt.Sprint("is ", s.Lease), "set 1s or more")
 	check(s.MaxMessageBytes >= 1000, "max_message_bytes", fmt.Sprint("is ", s.MaxMessageBytes), "set 1000B or more")
 	check(s.MaxWaiting >= 1, "max_waiting", fmt.Sprint("is ", s.MaxWaiting), "set 1 or more")
+	check(slices.Contains([]string{"", metadataPrefix, bindingPrefix}, s.CloudEventsPrefix), "cloudevents_prefix", fmt.Sprintf("is %.20q", s.CloudEventsPrefix), "set ce_ or ce-")
 	if c := s.Create; c != nil {
 		check(c.Partitions >= 0 && c.Partitions <= maxPartitions, "create.partitions", fmt.Sprint("is ", c.Partitions), "set 1 to 64")
 		check(c.Retention == 0 || c.Retention >= time.Second, "create.retention", fmt.Sprint("is ", c.Retention), "set 1s or more")

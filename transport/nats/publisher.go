@@ -105,7 +105,7 @@ func (t *natsTransport) publish(topic string, msg *message.Message) (err error) 
 	}
 	ctx, cancel := context.WithTimeout(msg.Context(), callTimeout)
 	defer cancel()
-	out, done := encode(msg), t.engine.Try(topic, "", "publish")
+	out, done := t.settings.encode(msg), t.engine.Try(topic, "", "publish")
 	for {
 		err = t.send(ctx, topic, cmp.Or(transport.Key(msg), msg.UUID), out)
 		unsent := errors.Is(err, natsgo.ErrDisconnected) || errors.Is(err, jetstream.ErrNoStreamResponse)

@@ -11,7 +11,9 @@
 // (follow.go). Requests are repeated while a cluster lacks a node or a leader (ask.go).
 //
 // Keys go to the same partitions as on Kafka. Metadata travels in headers; what NATS would change
-// or obey is URL-encoded in the header Seambus-Escaped.
+// or obey is URL-encoded in the header Seambus-Escaped. CloudEvents attributes are read with the
+// prefix ce_ and with the prefix ce- of the CloudEvents NATS binding. They are written with ce_,
+// unless cloudevents_prefix selects the binding (binding.go).
 //
 // While the storage is full, positions are kept in a bucket in memory. When they return to the
 // disk, two members can own a partition for a moment. This gives duplicates but no loss, and so

@@ -24,9 +24,9 @@ const (
 	escapedHeader = "Seambus-Escaped"
 )
 
-func encode(msg *message.Message) *natsgo.Msg {
+func (s *Settings) encode(msg *message.Message) *natsgo.Msg {
 	header, values := make(natsgo.Header, len(msg.Metadata)+1), make([]string, 0, len(msg.Metadata)+1)
-	eachHeader(msg, func(name, value string) {
+	s.eachHeader(msg, func(name, value string) {
 		values = append(values, value)
 		header[name] = slices.Clip(values[len(values)-1:])
 	})
@@ -34,14 +34,14 @@ func encode(msg *message.Message) *natsgo.Msg {
 }
 
 // size returns the bytes that count against the server's max_payload.
-func size(msg *message.Message) int {
+func (s *Settings) size(msg *message.Message) int {
 	n := len("NATS/1.0\r\n\r\n") + len(msg.Payload)
-	eachHeader(msg, func(name, value string) { n += len(name) + len(": \r\n") + len(value) })
+	s.eachHeader(msg, func(name, value string) { n += len(name) + len(": \r\n") + len(value) })
 	return n
 }
 
 // eachHeader calls set for the headers that carry the UUID and the metadata of msg.
-func eachHeader(msg *message.Message, set func(name, value string)) {
+func (s *Settings) eachHeader(msg *message.Message, set func(name, value string)) {
 	escaped := url.Values{}
 	add := func(name, value string) {
 		if plainName(name) && !strings.Contains(value, "\r") && !strings.Contains(value, "\n") && strings.TrimSpace(value) == value {
@@ -50,8 +50,20 @@ func eachHeader(msg *message.Message, set func(name, value string)) {
 			escaped.Set(name, value)
 		}
 	}
+	binding := s.CloudEventsPrefix == bindingPrefix && msg.Metadata[event.MetaSpecVersion] != ""
 	for name, value := range msg.Metadata {
-		add(name, value)
+		if !binding {
+			add(name, value)
+		} else if header, ok := bindingHeader(name); ok {
+			set(header, encodeValue(value))
+		} else if _, reserved := cutBindingPrefix(name); reserved { // a reader would take it for an attribute
+			escaped.Set(name, value)
+		} else {
+			add(name, value)
+		}
+	}
+	if contentType := msg.Metadata[contentTypeHeader]; binding && contentType != "" {
+		set(bindingContentType, encodeValue(contentType))
 	}
 	add(uuidHeader, msg.UUID)
 	if len(escaped) > 0 {
@@ -84,6 +96,7 @@ const pairBytes = 32
 // decode accepts any message. It changes raw's header.
 func decode(raw *jetstream.RawStreamMsg) *record {
 	header := raw.Header
+	readBinding(header)
 	if query := header.Get(escapedHeader); query != "" {
 		if escaped, err := url.ParseQuery(query); err == nil {
 			header.Del(escapedHeader)

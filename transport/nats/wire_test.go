@@ -19,7 +19,7 @@ func TestOnlyMessagesOfOtherProducersGetPropertiesAsMetadata(t *testing.T) {
 	if got := decode(raw).message().Metadata; !maps.Equal(got, want) {
 		t.Errorf("got %v, want %v", got, want)
 	}
-	raw.Header = encode(message.NewMessage("e1", nil)).Header
+	raw.Header = Defaults().encode(message.NewMessage("e1", nil)).Header
 	if got := decode(raw).message().Metadata; len(got) > 0 {
 		t.Errorf("our own message has got %v", got)
 	}
@@ -49,11 +49,14 @@ func TestSizeIsExactAndAllocatesNothingForPlainHeaders(t *testing.T) {
 	odd := plain.Copy()
 	odd.Metadata["Nats-Rollup"], odd.Metadata["a{b"], odd.Metadata["note"], odd.Metadata["empty"] = "all", "c", " two\nlines", ""
 	for _, msg := range []*message.Message{plain, odd} {
-		if got, want := size(msg), encode(msg).Size(); got != want {
-			t.Errorf("metadata %v: got %d bytes, the client counts %d", msg.Metadata, got, want)
+		for _, s := range []*Settings{Defaults(), {CloudEventsPrefix: "ce-"}} {
+			if got, want := s.Capabilities().Limits.Size(msg), s.encode(msg).Size(); got != want {
+				t.Errorf("prefix %s, metadata %v: got %d bytes, the client counts %d", s.CloudEventsPrefix, msg.Metadata, got, want)
+			}
 		}
 	}
-	if n := testing.AllocsPerRun(100, func() { size(plain) }); n > 0 {
+	s := Defaults()
+	if n := testing.AllocsPerRun(100, func() { s.size(plain) }); n > 0 {
 		t.Errorf("%v allocations, want none", n)
 	}
 }
