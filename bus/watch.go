@@ -72,7 +72,8 @@ func Watch[E event.Event](b *Bus, topic *event.Topic, fn func(context.Context, E
 // This happens if the process is more than ten minutes behind, if it cannot decode or decrypt an event or
 // does not know its type, after a failover of the database or a restart of PostgreSQL, if a restore removes copies
 // that it has read, if the transport reports a loss, if it skips an old event, and when a [Bus.Clone] continues.
-// fn runs between the calls of the watchers. Without this option there is only a warning in the log.
+// fn runs between the calls of the watchers. Without this option, or if fn panics, [Bus.Health] and
+// `seambus status` report the gap for ten minutes. The process stays ready.
 //
 // While a decoder or a codec returns [Unavailable], the watchers wait for up to ten minutes, and miss nothing.
 func OnMissed(fn func(context.Context)) SubscribeOption {

@@ -56,3 +56,39 @@ func TestWatchersOnSQLiteNeedOneMachineIfTheBrokerIsShared(t *testing.T) {
 		startReplica(t, f, f.tr, nil).mustStop(t)
 	})
 }
+
+func TestGapOfAWatcherIsInHealthUnlessOnMissedHandlesIt(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		option bus.SubscribeOption
+		want   string
+	}{
+		"without OnMissed": {nil, "an event could not be decoded"},
+		"with OnMissed":    {bus.OnMissed(func(context.Context) {}), ""},
+		"OnMissed panics":  {bus.OnMissed(func(context.Context) { panic("broken") }), "OnMissed function panicked"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				f := newFlow(t)
+				b := newBus(t, f.tr, bus.WithInbox(f.in), bus.WithSource("shop"))
+				bus.Watch(b, f.topic, func(context.Context, placed) {}, c.option)
+				r := start(t, b)
+				env, err := f.topic.Encode(t.Context(), placedEvent(1, 1))
+				if err != nil {
+					t.Fatal(err)
+				}
+				env.Source, env.Data = "shop", []byte("not JSON")
+				if err := f.tr.Publisher().Publish("orders", env.Message()); err != nil {
+					t.Fatal(err)
+				}
+				r.send(t, f, placedEvent(1, 2)) // a later event does not repair the gap
+				await.Virtual(5 * time.Second)
+				problems := b.Health(t.Context())
+				if len(problems) != min(len(c.want), 1) || c.want != "" && (problems[0].Blocks || !strings.Contains(problems[0].Err.Error(), c.want)) {
+					t.Errorf("Health returned %v, want %q without blocking", problems, c.want)
+				}
+				r.mustStop(t)
+			})
+		})
+	}
+}

@@ -1,6 +1,7 @@
 package consume
 
 import (
+	"fmt"
 	"sync"
 	"time"
 
@@ -31,7 +32,8 @@ type Member struct {
 	Calls Calls `json:"calls,omitzero"`
 	// Outage is set while the process only fails, whatever error has caused this.
 	Outage *Trouble `json:"outage,omitempty"`
-	// Watchers is set if the latest event has not reached a watcher, because of a panic or its payload.
+	// Watchers is set if the latest event has not reached a watcher, because of a panic or its payload, or
+	// if the watchers may have missed events and the program was not notified.
 	Watchers *Trouble `json:"watchers,omitempty"`
 }
 
@@ -46,6 +48,8 @@ type Trouble struct {
 	Last  time.Time `json:"last"`
 	// Unavailable is true if the handler has said that a system is unavailable.
 	Unavailable bool `json:"unavailable,omitempty"`
+	// Gap is true if watchers may have missed events and no OnMissed function has recovered from it.
+	Gap bool `json:"gap,omitempty"`
 	// Example is the latest failure. It is zero if the event was erased.
 	Example Example `json:"example,omitzero"`
 }
@@ -115,6 +119,7 @@ type Monitor struct {
 	mu       sync.Mutex
 	latest   Trouble  // the latest failure of a delivery
 	watchers *Trouble // nil while they work
+	gap      Trouble  // the latest gap of the watchers
 	broker   *Trouble // nil while the subscriber can receive
 }
 
@@ -182,6 +187,33 @@ func (m *Monitor) WatchersWorked() {
 	m.watchers = nil
 }
 
+// WatchersMissed records a gap that the program was not notified of. Later events do not repair a gap,
+// so it is reported for watchersShown regardless of them.
+func (m *Monitor) WatchersMissed(cause string) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if !m.hasGap() {
+		m.gap = Trouble{Since: time.Now(), Gap: true}
+	}
+	m.gap.Last, m.gap.Example.Error = time.Now(), cause
+	m.Wake()
+}
+
+func (m *Monitor) hasGap() bool { return m.gap.Gap && time.Since(m.gap.Last) <= watchersShown }
+
+// GapRemedy tells an operator what to do after a gap of the watchers.
+const GapRemedy = "Restart the process if it caches their data, and pass bus.OnMissed to bus.Watch so that it recovers by itself."
+
+// Gap returns an error while a gap of the watchers is reported.
+func (m *Monitor) Gap() error {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if !m.hasGap() {
+		return nil
+	}
+	return fmt.Errorf("watchers may have missed events since %s: %s. %s", m.gap.Since.UTC().Format(time.RFC3339), m.gap.Example.Error, GapRemedy)
+}
+
 // Erased drops the errors of an event that an operator has erased.
 func (m *Monitor) Erased(e Example) {
 	m.Retrying.Forget(e.Source, e.ID)
@@ -213,6 +245,8 @@ func (m *Monitor) Snapshot(member Member, outageSince time.Time, singles bool) S
 	}
 	if m.watchers != nil {
 		s.Member.Watchers = new(*m.watchers)
+	} else if m.hasGap() {
+		s.Member.Watchers = new(m.gap)
 	}
 	return s
 }

@@ -86,7 +86,7 @@ type Feed struct {
 
 	// Only the reader's goroutine uses these.
 	position watchstore.Position
-	missed   bool // the watchers must still be told
+	gap      string // the cause of a gap that is not reported yet
 	// outageSince is zero unless the latest try to decode an event has returned event.Unavailable.
 	outageSince time.Time
 	// failed has the type of the latest event that has not reached all its watchers, or is nil.
@@ -116,10 +116,13 @@ const longBefore = 10 * time.Minute
 func (fs *Feeds) Add(ctx context.Context, t Topic) (f *Feed, err error) {
 	f = &Feed{
 		Topic: t, of: fs, name: watchstore.Topic{Group: t.Group, Name: t.Name()}, log: fs.log.With("topic", t.Name()),
-		wake: make(chan struct{}, 1), missed: t.Resumed, oldest: time.Now().Add(-longBefore),
+		wake: make(chan struct{}, 1), oldest: time.Now().Add(-longBefore),
 	}
 	if f.position, err = fs.store.End(ctx, f.name); err != nil {
 		return nil, fmt.Errorf("watch %q: %w", t.Name(), dialect.Explain(err))
+	}
+	if t.Resumed {
+		f.gap = gapClone
 	}
 	f.done.Store(-1)
 	fs.all = append(fs.all, f)

@@ -28,18 +28,27 @@ const (
 	pollQuiet    = 5 * time.Minute // in the test kit, while the database does not change
 )
 
+// The causes of a gap, as the log, health and status show them.
+const (
+	gapClone   = "the bus was stopped and its clone has resumed"
+	gapGoexit  = "a watcher called runtime.Goexit"
+	gapCopies  = "copies expired or were lost in the database or on the broker"
+	gapOld     = "events published over ten minutes before the process started were skipped"
+	gapDecoder = "an event could not be decoded"
+)
+
 // read calls the watchers with each copy until ctx ends. It holds no connection meanwhile, and one page
 // in memory.
 func (f *Feed) read(ctx context.Context) {
 	defer func() {
 		if ctx.Err() == nil { // a watcher has called runtime.Goexit, and the rest of its page is lost
-			f.missed = true
+			f.gap = gapGoexit
 			f.of.running.Go(func() { f.read(ctx) })
 		}
 	}()
 	changes := quiet.NewWatch(ctx, f.of.db)
 	for failing, polls := false, false; ctx.Err() == nil; {
-		f.tell(ctx)
+		f.reportGap(ctx)
 		page, err := f.of.store.Read(ctx, f.name, f.position)
 		if err != nil {
 			if !failing && ctx.Err() == nil {
@@ -53,16 +62,21 @@ func (f *Feed) read(ctx context.Context) {
 			f.of.hints.Missed()
 		}
 		polls = false
-		failing, f.position, f.missed = false, page.Next, page.Missed
-		f.tell(ctx)
+		failing, f.position = false, page.Next
+		if page.Missed {
+			f.gap = gapCopies
+		}
+		f.reportGap(ctx)
 		for _, c := range page.Copies {
 			old := !c.Published.IsZero() && c.Published.Before(f.oldest)
-			f.missed = f.missed || old // it only seems old if this process's clock is ahead
+			if old { // it may only seem old, because this process's clock is ahead
+				f.gap = gapOld
+			}
 			for ctx.Err() == nil && !old && !f.deliver(ctx, c) {
 				clock.Sleep(ctx, retryPause)
 			}
 		}
-		if !page.More && !f.missed {
+		if !page.More && f.gap == "" {
 			f.done.Store(f.position.Number)
 			polls = f.rest(ctx, f.pause(changes))
 		}
@@ -108,17 +122,23 @@ func (f *Feed) pause(changes *quiet.Watch) time.Duration {
 	}
 }
 
-// tell lets the program know if it may have missed events.
-func (f *Feed) tell(ctx context.Context) {
-	if !f.missed {
+// reportGap calls the OnMissed functions if the watchers may have missed events. If there is none, or one
+// panics, the program's state may be stale, so health and status report the gap.
+func (f *Feed) reportGap(ctx context.Context) {
+	cause := f.gap
+	if cause == "" {
 		return
 	}
-	f.missed = false
-	f.log.WarnContext(ctx, "watchers may have missed events")
+	f.gap = ""
+	f.log.WarnContext(ctx, "watchers may have missed events", "cause", cause)
+	if len(f.Missed) == 0 {
+		f.Monitor.WatchersMissed(cause)
+	}
 	defer f.begin(new(event.Envelope)).Returned()
 	for _, fn := range f.Missed {
 		if err := recovered(func() error { fn(ctx); return nil }); err != nil {
 			f.log.ErrorContext(ctx, "watcher panicked", "error", errtext.Clean(err), "stack", stackOf(err))
+			f.Monitor.WatchersMissed(cause + ", and the OnMissed function panicked")
 		}
 	}
 }
@@ -165,7 +185,7 @@ func (f *Feed) deliver(ctx context.Context, c watchstore.Copy) (done bool) {
 		return false
 	}
 	if err != nil {
-		f.missed = true
+		f.gap = gapDecoder
 		f.log.ErrorContext(ctx, "watched event cannot be decoded", "message_id", c.UUID, "error", describe(err, env))
 		f.note(named, errors.New(describe(err, env)))
 	}

@@ -174,7 +174,10 @@ func (g *Group) judgeTroubles(in *inbox.Activity, handled, now time.Time) {
 			return
 		}
 		m := &g.Processes[i]
-		if t := m.Watchers; t != nil {
+		if t := m.Watchers; t != nil && t.Gap {
+			g.noteTrouble(t, 1, "Watchers in "+m.Host+" may have missed events", consume.GapRemedy)
+			return
+		} else if t != nil {
 			g.noteTrouble(t, 1, "Events have not reached a watcher in "+m.Host, "Correct the watcher; it does not get these events again.")
 			return
 		}
