@@ -73,11 +73,14 @@ type beginner struct {
 }
 
 // prepare runs before each attempt to subscribe, and returns the label of the inbox. b may be nil.
-func (b *beginner) prepare(ctx context.Context) (label string, _ error) {
+func (b *beginner) prepare(ctx context.Context, peers *topicGroups) (label string, _ error) {
 	if b == nil {
-		return "", nil
+		return "", peers.prepare(ctx)
 	}
 	if err := b.admit(ctx); err != nil {
+		return "", err
+	}
+	if err := peers.prepare(ctx); err != nil {
 		return "", err
 	}
 	return b.label, b.begin(ctx)

@@ -20,8 +20,8 @@ func (t *Transport) BeginWithNew(_ context.Context, topic, name string) (time.Ti
 	}
 	tp.mu.Lock()
 	defer tp.mu.Unlock()
-	if slices.ContainsFunc(tp.groups, func(g *group) bool { return g.name == name }) {
-		return time.Time{}, nil
+	if i := slices.IndexFunc(tp.groups, func(g *group) bool { return g.name == name }); i >= 0 {
+		return tp.groups[i].prepared, nil
 	}
 	tp.groups = append(slices.Clip(tp.groups), &group{name: name, queue: tp.cfg.newQueue()})
 	return time.Now(), nil

@@ -126,7 +126,7 @@ func publish(t *testing.T, tr *rabbitTransport, ids ...string) {
 	must(t, tr.Publisher().Publish("orders", events(ids...)...))
 }
 
-// member is group billing on topic orders.
+// member is a member of a group on topic orders.
 type member struct {
 	transport.Subscriber
 	t        *testing.T
@@ -135,7 +135,12 @@ type member struct {
 
 func join(t *testing.T, tr *rabbitTransport) *member {
 	t.Helper()
-	sub, err := tr.Subscriber(transport.SubscriberConfig{Group: "billing"})
+	return joinAs(t, tr, "billing")
+}
+
+func joinAs(t *testing.T, tr *rabbitTransport, group string) *member {
+	t.Helper()
+	sub, err := tr.Subscriber(transport.SubscriberConfig{Group: group})
 	must(t, err)
 	messages, err := sub.Subscribe(t.Context(), "orders")
 	must(t, err)

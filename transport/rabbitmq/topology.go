@@ -128,24 +128,41 @@ func (t *rabbitTransport) ensureExchangeType(ctx context.Context, topic string) 
 // so it is made each time, and not checked without the setting create.
 func (t *rabbitTransport) ensureQueue(ctx context.Context, q queue) (created bool, err error) {
 	kind, _, err := t.ensureExchangeType(ctx, q.topic)
-	if err := errors.Join(checkName("queue", q.name), err); err != nil {
-		return false, err
+	if err != nil {
+		return false, errors.Join(checkName("queue", q.name), err)
 	}
-	if other, _ := t.bound.LoadOrStore(q.name, q.topic); other != q.topic { // CheckNeeds does not see groups that are only in code
-		return false, sharedQueueError(q, other.(string))
-	}
-	_, found := t.findQueue(ctx, q.name)
-	created, err = t.ensure(fmt.Sprintf("queue %q", q.name), found, func() error { return t.declareQueue(ctx, q, isMissing(found)) })
-	if err != nil || !t.settings.Create {
+	err = t.ensureUnbound(ctx, q)
+	if _, created = t.created.LoadAndDelete(q.name); err != nil || !t.settings.Create {
 		return created, err
 	}
-	err = t.request(ctx, func(ch *amqp.Channel) error {
+	return created, t.bind(ctx, q, kind)
+}
+
+// ensureUnbound checks or creates a queue without binding it.
+func (t *rabbitTransport) ensureUnbound(ctx context.Context, q queue) error {
+	if err := checkName("queue", q.name); err != nil {
+		return err
+	}
+	if other, _ := t.bound.LoadOrStore(q.name, q.topic); other != q.topic { // CheckNeeds does not see groups that are only in code
+		return sharedQueueError(q, other.(string))
+	}
+	_, found := t.findQueue(ctx, q.name)
+	created, err := t.ensure(fmt.Sprintf("queue %q", q.name), found, func() error { return t.declareQueue(ctx, q, isMissing(found)) })
+	if created {
+		t.created.Store(q.name, true)
+	}
+	return err
+}
+
+// bind binds a queue to its topic's exchange, which has the type kind.
+func (t *rabbitTransport) bind(ctx context.Context, q queue, kind string) error {
+	err := t.request(ctx, func(ch *amqp.Channel) error {
 		return ch.QueueBind(q.name, bindingKey(kind), t.settings.exchange(q.topic), false, nil)
 	})
 	if err != nil {
-		return created, fmt.Errorf("bind queue %q: %w", q.name, err)
+		return fmt.Errorf("bind queue %q: %w", q.name, err)
 	}
-	return created, nil
+	return nil
 }
 
 // BeginWithNew checks or creates the group's queue. The queue is the group's position: it has the
@@ -170,8 +187,11 @@ func (s *Settings) CreateMissing(ctx context.Context, needs transport.Needs) err
 		return err
 	}
 	exchanges := reportInOrder(needs, needs.Topics(), func(needs transport.Needs, topic string) error { return t.restoreExchange(ctx, needs, topic) })
-	queues := reportInOrder(needs, s.queues(needs), func(needs transport.Needs, q queue) error { return t.restoreQueue(ctx, needs, q) })
-	return errors.Join(slices.Concat(exchanges, queues, []error{t.Close()})...)
+	queues := s.queues(needs)
+	err = t.withStaging(ctx, queues, func() error {
+		return errors.Join(reportInOrder(needs, queues, func(needs transport.Needs, q queue) error { return t.restoreQueue(ctx, needs, q) })...)
+	})
+	return errors.Join(append(exchanges, err, t.Close())...)
 }
 
 // Plan returns the exchanges, queues and bindings that CreateMissing would create. It needs the setting

@@ -80,6 +80,7 @@
 //	connect.go     servers, login and TLS
 //	names.go       the names of exchanges and queues
 //	topology.go    exchanges and queues
+//	prepare.go     binding the queues of several groups atomically
 //	arguments.go   their arguments and types
 //	publisher.go   confirms, returns and alarms
 //	source.go      one member of a group
@@ -121,6 +122,7 @@ type rabbitTransport struct {
 	idle     chan *confirming // channels that no call of Publish uses; nil stands for one that is not open
 	declared sync.Map         // topics whose exchange Publish need not create
 	bound    sync.Map         // the topic of each queue that this process uses
+	created  sync.Map         // the new queues that ensureQueue has not reported yet
 	sources  sync.Map         // the *source of each subscription, as keys
 	samples  sync.Map         // the latest sample of each queue
 }
@@ -134,6 +136,7 @@ var _ interface {
 	transport.Locator
 	transport.Namer
 	transport.Pinger
+	transport.Preparer
 	transport.Reporter
 	transport.Retainer
 } = (*rabbitTransport)(nil)

@@ -22,6 +22,8 @@ type Options struct {
 	AnyOrder bool
 	// Label names the subscription's inbox; see package roster.
 	Label string
+	// FirstStart says that the inbox has no record of this subscription. It is false without an inbox.
+	FirstStart bool
 	// Budget limits the messages that are read ahead. If it is nil, the transport has a budget of its own.
 	Budget *readahead.Budget
 	// Handlers is how many messages can be handled at once, if that is less than the concurrency.

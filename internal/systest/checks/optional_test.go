@@ -12,7 +12,7 @@ import (
 func TestOnlyPackageBrokerAsksForOptionalInterfaces(t *testing.T) {
 	t.Parallel()
 	const optional = `transport\.(Beginner|Creator|Examiner|Finder|Identifier|InProcess|Inspector|Lagger|Locator|Namer|NeedsChecker|` +
-		`Peeker|Pinger|Planner|Promiser|Reporter|Retainer|TopicChecker|URLReader)\b`
+		`Peeker|Pinger|Planner|Preparer|Promiser|Reporter|Retainer|TopicChecker|URLReader)\b`
 	asks := regexp.MustCompile(`\.\(` + optional + `|case ` + optional)
 	for _, p := range packages(t) {
 		name := strings.TrimPrefix(strings.TrimPrefix(p.ImportPath, module), "/")
