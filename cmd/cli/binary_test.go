@@ -39,7 +39,7 @@ var everyTransport = map[string]struct{ server, url, planned string }{
 	"kafka":           {"SEAMBUS_KAFKA_BROKERS", "kafka" + kafkaURL + "&create.partitions=3&create.retention=48h", `retention.ms: "172800000"`},
 	"nats":            {"SEAMBUS_NATS_SERVERS", "nats://${env:SEAMBUS_NATS_SERVERS}?prefix=PREFIX", `discard: "new"`},
 	"rabbitmq":        {"SEAMBUS_TEST_RABBITMQ_URL", "RABBIT&prefix=PREFIX", `"x-single-active-consumer":true`},
-	"sqs":             {"SEAMBUS_SQS_ENDPOINT", "sqs" + sqsURL, `FifoQueue: "true"`},
+	"sqs":             {"SEAMBUS_SQS_ENDPOINT", "sqs" + sqsURL + "&queues.orders/billing.external=false", `FifoQueue: "true"`},
 	"sns":             {"SEAMBUS_SQS_ENDPOINT", "sqs" + sqsURL + "&fanout=sns", `RawMessageDelivery: "true"`},
 	"watermill-kafka": {"SEAMBUS_KAFKA_BROKERS", "watermill-kafka" + kafkaURL + "&create.partitions=3", "partitions: 3"},
 	"watermill-sqs":   {"SEAMBUS_SQS_ENDPOINT", "watermill-sqs" + sqsURL, `FifoQueue: "true"`},
@@ -155,7 +155,7 @@ func TestBuiltCommandCreatesPublishesAndTailsOnEachTransport(t *testing.T) {
 				second := builtCommand{TB: t, path: path, file: filepath.Join(t.TempDir(), "mail.yaml")}
 				text, err := os.ReadFile(b.file)
 				succeeds(t, err)
-				succeeds(t, os.WriteFile(second.file, bytes.ReplaceAll(text, []byte("orders/billing"), []byte("orders/mail")), 0o600))
+				succeeds(t, os.WriteFile(second.file, []byte(strings.NewReplacer("&queues.orders/billing.external=false", "", "orders/billing", "orders/mail").Replace(string(text))), 0o600))
 				second.run(exitFailed, "create --dry-run", "")
 			}
 			b.run(exitOK, "migrate up", "")

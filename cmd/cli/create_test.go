@@ -82,7 +82,7 @@ func TestCreatePreparesEachBroker(t *testing.T) {
 			"SEAMBUS_TEST_RABBITMQ_URL", rabbitURL(t) + "&prefix=PREFIX", `created queue "PREFIXorders_billing"`,
 			"rabbitmq.create=true", `queue "PREFIXorders_billing"`,
 		},
-		"sqs": {"SEAMBUS_SQS_ENDPOINT", "sqs" + onSQS, "created queue PREFIXorders_billing.fifo", "sqs.create=true", `queue "PREFIXorders_billing.fifo"`},
+		"sqs": {"SEAMBUS_SQS_ENDPOINT", "sqs" + onSQS + "&sole_group=billing", "created queue PREFIXorders_billing.fifo", "sqs.create=true", `queue "PREFIXorders_billing.fifo"`},
 		"sns": {
 			"SEAMBUS_SQS_ENDPOINT", "sqs" + onSQS + "&fanout=sns", "subscribed queue PREFIXorders_billing.fifo",
 			"sqs.create=true", `queue "PREFIXorders_billing.fifo"`,

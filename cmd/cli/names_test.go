@@ -111,12 +111,20 @@ func onEachBroker(t *testing.T, test func(t *testing.T, broker, text string)) {
 	}
 }
 
+// withQueues names the queues of subscriptions in the transport's URL, as SQS without SNS requires.
+func withQueues(broker, text string, subscriptions ...string) string {
+	if broker != "sqs" {
+		return text
+	}
+	return strings.Replace(text, "?", "?queues."+strings.Join(subscriptions, ".external=false&queues.")+".external=false&", 1)
+}
+
 func TestANameThatOnlyTheBrokerKnowsExists(t *testing.T) {
 	before := lookupTimeout
 	lookupTimeout = 2 * time.Minute // for a busy machine
 	t.Cleanup(func() { lookupTimeout = before })
 	onEachBroker(t, func(t *testing.T, broker, text string) {
-		printsAll(t, exitOK, []string{"create", "--config", writeConfig(t, text+"subscriptions: {order/mail: {}}")}, "change")
+		printsAll(t, exitOK, []string{"create", "--config", writeConfig(t, withQueues(broker, text, "order/mail")+"subscriptions: {order/mail: {}}")}, "change")
 		file := " --config " + writeConfig(t, text+"subscriptions: {orders/mails: {}}")
 		printsAll(t, exitOK, words("migrate up"+file), "inbox")
 		printsAll(t, exitOK, words("outbox list --topic order"+file), "SEQ")
@@ -136,7 +144,8 @@ func TestANameThatOnlyTheBrokerKnowsExists(t *testing.T) {
 
 // The lines that a failed start shows are all that the file needs.
 func TestAStartShowsTheLinesThatCreateNeeds(t *testing.T) {
-	onEachBroker(t, func(t *testing.T, _, text string) {
+	onEachBroker(t, func(t *testing.T, broker, text string) {
+		text = withQueues(broker, text, "orders/checkout", "checkout-deadlines/checkout", "prices/shop-watch")
 		start := func(file string) error {
 			cfg, err := (&configFlags{file: file}).load(config.WithBusOptions(bus.WithOneMachine()))
 			succeeds(t, err)

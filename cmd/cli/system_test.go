@@ -317,17 +317,14 @@ func TestEachBrokerTellsWhoItIs(t *testing.T) {
 			line = "transport: watermill-sql://log\n"
 			elsewhere = "transport: watermill-sql://log?topics.orders=other\n"
 		}
-		publishing := line
-		if broker == "sqs" {
-			publishing = strings.Replace(line, "?", "?sole_group=billing&", 1)
-		}
+		line, elsewhere = withQueues(broker, line, "orders/billing"), withQueues(broker, elsewhere, "orders/mail")
 		for _, c := range []struct{ second, want string }{
 			{"", ""}, {line + consumer("billing"), "critical divided"}, {elsewhere + consumer("mail"), "critical unfed"},
 		} {
 			l := newLandscape(t)
 			billing := write(l, "billing", "billing", "log", line+consumer("billing"))
 			printsAll(t, exitOK, []string{"create", "--config", billing}, "change")
-			recordOnly(t, write(l, "shop", "shop", "log", publishing+producer))
+			recordOnly(t, write(l, "shop", "shop", "log", line+producer))
 			if c.second != "" {
 				printsAll(t, exitOK, []string{"create", "--config", write(l, "second", "second", "log", c.second)}, "change")
 			}
@@ -342,12 +339,12 @@ func TestCheckFindsEventsForATopicWithoutAQueue(t *testing.T) {
 	t.Setenv("AWS_EC2_METADATA_DISABLED", "true")
 	l := newLandscape(t)
 	line := fmt.Sprintf("transport: sqs://eu-west-1?endpoint=%s&prefix=q%x-\n", untilCleanup(t, sqsEndpoint(t)), rand.Uint32())
-	shop := l.write("shop", "shop", "log", line+producer+"inbox: {database: main}\nsubscriptions: {payments/shop: {}}\n")
+	shop := l.write("shop", "shop", "log", withQueues("sqs", line, "payments/shop")+producer+"inbox: {database: main}\nsubscriptions: {payments/shop: {}}\n")
 	l.prints("create", exitOK)
 	l.prints("check --timeout 2m", exitOK, `the outbox can publish only to the topics ["payments"]`)
 	recordOnly(t, shop)
 	l.prints("check --timeout 2m", exitWrong, `events of topic "orders" wait in the outbox default: sqs: no queue is known for topic "orders"`)
-	l.write("billing", "billing", "log", line+consumer("billing"))
+	l.write("billing", "billing", "log", withQueues("sqs", line, "orders/billing")+consumer("billing"))
 	l.prints("create", exitOK)
 	l.prints("check --timeout 2m", exitWrong, "shop.yaml publishes orders to no queue", "add orders/billing to the queues of the transport in shop.yaml")
 }

@@ -154,7 +154,7 @@ func (t *Transport) span(ctx context.Context, from Queue, topic string) (*queue,
 		return nil, nil, err
 	}
 	r.tries = 0 // messages that cannot be published yet are kept, since returning them would count as a receive
-	r.call = noting(t.cfg.log.With("topic", topic, "queue", q.name), r.call)
+	r.call = noting(t.cfg.log.With("topic", topic, "queue", q.name), t.whileSubscribed(topic, r.call))
 	return q, newSender(t.cfg, r), nil
 }
 
@@ -201,6 +201,16 @@ func verbatim(m *sqstypes.Message, ids string) *packed {
 		return &marked
 	}
 	return p
+}
+
+// whileSubscribed fails calls as an outage does while SNS would drop their messages.
+func (t *Transport) whileSubscribed(topic string, call callFunc) callFunc {
+	return func(ctx context.Context, items []*batchItem) (map[int]error, error) {
+		if err := t.recheckSubscriptions(ctx, topic); err != nil {
+			return nil, fmt.Errorf("%w: %w", transport.ErrUnavailable, err)
+		}
+		return call(ctx, items)
+	}
 }
 
 // noting logs failed calls that will be repeated.

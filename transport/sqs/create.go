@@ -28,6 +28,7 @@ func (s *Settings) CreateMissing(ctx context.Context, needs transport.Needs) err
 	t, _ := opened.(*Transport) // Open always returns this type
 	var changed, warnings, found together.Texts
 	t.cfg.changed, t.cfg.warn = changed.Add, warnings.Add
+	t.prepareAll(ctx, needs.Subscriptions)
 	errs := together.Each(needs.Subscriptions, func(sub transport.Subscription) error {
 		q, err := t.subscribeTo(ctx, topicGroup{sub.Topic, sub.Group})
 		if err == nil && t.cfg.fansOut(sub.Topic) {

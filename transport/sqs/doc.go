@@ -3,7 +3,10 @@
 //
 // A topic has one of two forms. With one group, it is a single queue ([WithSoleGroup],
 // [WithQueue]). With several groups, it is an SNS FIFO topic that sends to one queue per group
-// ([WithFanout]). Queues are named <topic>_<group>.fifo, and SNS topics <topic>.fifo. The message
+// ([WithFanout]). Without SNS, the producer and a new group must both name the queue. After a switch to
+// SNS, an outbox keeps its events until the queue that it sent to is subscribed.
+//
+// Queues are named <topic>_<group>.fifo, and SNS topics <topic>.fifo. The message
 // group is the partition key or, without a key, the event's id. The deduplication id is a hash of the
 // event's id and source. On an external queue it is the event's id.
 //
@@ -38,8 +41,14 @@
 // cannot judge other KMS keys, complex policies, or the policies of an AWS organization.
 //
 // To use an SNS topic of another account or region, name it in topic_arns. The topic's policy must
-// give your account the sns: permissions of docs/reference/sqs.md, except ListTopics and CreateTopic.
-// Create the SNS subscription from the account that owns the queue.
+// allow your account sns:ListSubscriptionsByTopic and sns:GetTopicAttributes, and sns:Publish for a
+// producer or sns:Subscribe for a consumer. A topic policy cannot contain sns:GetSubscriptionAttributes
+// or sns:SetSubscriptionAttributes. Grant these in the consumer's IAM policy, and create the SNS
+// subscription from the account that owns the queue, so that this account owns the subscription.
+//
+// A producer checks once a minute, while it publishes, that its SNS topic has a subscription whose queue
+// exists. Otherwise its events wait in the outbox. SNS drops those that are published before the check
+// notices. A queue on which the producer has no permissions is assumed to exist.
 //
 // If an attribute contains a quote, a backslash or a control character, SNS does not deliver the
 // message to subscriptions that have a filter. Seambus avoids this by packing such values. `seambus

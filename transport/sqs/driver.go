@@ -23,7 +23,7 @@ type Settings struct {
 	Fanout       string                   `config:"fanout" enum:"sns" doc:"With sns, messages go through an SNS FIFO topic, so several groups can receive them. Default: messages go directly to the queue of the only group."`
 	FanoutTopics []string                 `config:"fanout_topics" doc:"Topics that go through SNS if fanout is set. Default: all."`
 	TopicARNs    map[string]string        `config:"topic_arns" doc:"ARNs of SNS topics, by topic, for those with another account, region or name. Seambus never creates them. Default: <topic>.fifo in this account."`
-	Queues       map[string]QueueSettings `config:"queues" doc:"Settings of single queues, by topic/group. Without SNS, a service lists here the queues that it only publishes to."`
+	Queues       map[string]QueueSettings `config:"queues" doc:"Settings of single queues, by topic/group. Without SNS, the producer and the consumer both list the queue of the topic's only group here."`
 	Prefix       string                   `config:"prefix" doc:"Prefix of the names of queues and SNS topics, for example staging-. Several environments can then share an account. It is not added to names that you set in queues."`
 	Create       bool                     `config:"create" doc:"Create missing queues, SNS topics and SNS subscriptions. Default: a missing one is an error."`
 	Alter        bool                     `config:"alter" doc:"Correct the settings of existing queues and SNS subscriptions. Default: a wrong setting is an error if events would be lost or refused, and otherwise a warning in the log."`
@@ -152,7 +152,7 @@ func (c *config) route(needs transport.Needs) {
 		known[sub.Topic] = true
 		tg := topicGroup{sub.Topic, sub.Group}
 		if _, given := c.queues[tg]; !given && c.SoleGroup == "" && !c.fansOut(sub.Topic) {
-			c.queues[tg] = Queue{} // checkQueues refuses a second group of a topic
+			c.queues[tg], c.inferred[tg] = Queue{}, true // checkQueues refuses a second group of a topic
 		}
 	}
 	for _, topic := range needs.DeadLetters {

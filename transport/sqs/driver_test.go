@@ -61,7 +61,7 @@ func TestConfiguredStackFromEndToEnd(t *testing.T) {
 		groups   []string
 		queues   []string
 	}{
-		"one subscription": {"sqs: {create: true, long_poll: 1s}", []string{"fulfillment"}, []string{"orders_fulfillment.fifo"}},
+		"one subscription": {"sqs: {create: true, long_poll: 1s, queues: {orders/fulfillment: {}}}", []string{"fulfillment"}, []string{"orders_fulfillment.fifo"}},
 		"fan-out":          {"sqs://eu-west-1?fanout=sns&create=true&long_poll=1s", []string{"billing", "fulfillment"}, []string{"orders_billing.fifo", "orders_fulfillment.fifo"}},
 		"sole group":       {"sqs: {create: true, long_poll: 1s, sole_group: fulfillment}", []string{"fulfillment"}, []string{"orders_fulfillment.fifo"}},
 		"own queue": {
@@ -110,8 +110,8 @@ func TestConfiguredStackFromEndToEnd(t *testing.T) {
 func TestConfiguredDeadLettersAreKept(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct{ transport, dead, want string }{
-		{"sqs: {create: true, long_poll: 1s}", "", "orders_fulfillment_dead.fifo"},
-		{"sqs: {create: true, long_poll: 1s}", "trouble", "trouble.fifo"},
+		{"sqs: {create: true, long_poll: 1s, queues: {orders/fulfillment: {}}}", "", "orders_fulfillment_dead.fifo"},
+		{"sqs: {create: true, long_poll: 1s, queues: {orders/fulfillment: {}}}", "trouble", "trouble.fifo"},
 		{"sqs: {create: true, long_poll: 1s, sole_group: fulfillment}", "", "orders_fulfillment_dead.fifo"},
 		{"sqs: {create: true, long_poll: 1s, fanout: sns}", "", "orders_fulfillment_dead.fifo"},
 		{"sqs: {create: true, long_poll: 1s, fanout: sns}", "trouble", "trouble.fifo"},

@@ -28,7 +28,7 @@ func TestExamineReportsWhatIsMissingAndCreatesNothing(t *testing.T) {
 	b := fakeaws.New()
 	settings := func(fanout string, create bool) *sqs.Settings {
 		s := driver(b)().(*sqs.Settings)
-		s.Fanout, s.Create, s.Alter = fanout, create, true
+		s.Fanout, s.Create, s.Alter, s.SoleGroup = fanout, create, true, "billing"
 		return s
 	}
 	wantError(t, settings("", false).Examine(t.Context(), needs), `queue "orders_billing.fifo" does not exist`, `queue "orders_billing_dead.fifo" does not exist`)
@@ -192,7 +192,9 @@ func TestTwentySlowLookupsBeginInASecond(t *testing.T) {
 		b.Inject(fakeaws.Faults{Latency: 40 * time.Millisecond})
 		ctx, cancel := context.WithTimeout(t.Context(), 990*time.Millisecond)
 		defer cancel()
-		err := driver(b)().(*sqs.Settings).CreateMissing(ctx, needsOfTopics(60))
+		s := driver(b)().(*sqs.Settings)
+		s.SoleGroup = "billing"
+		err := s.CreateMissing(ctx, needsOfTopics(60))
 		if n := b.Calls()["CreateQueue"]; n < 19 || n > 20 {
 			t.Errorf("%d queues were created, want about 20: %v", n, err)
 		}

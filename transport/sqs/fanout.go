@@ -60,23 +60,33 @@ func withoutLabel(dataType string) string {
 	return kind
 }
 
-// feed makes sure that the queue receives the topic's messages. The queue's policy must allow the
-// topic, and the queue must be subscribed.
-func (t *Transport) feed(ctx context.Context, tg topicGroup, q *queue) error {
-	arn, err := t.topics.topicARN(ctx, tg.topic)
+// feed returns the group's queue, and makes sure that it receives the messages of the SNS topic. The
+// caller must have the lock of resolve.
+func (t *Transport) feed(ctx context.Context, tg topicGroup) (*queue, error) {
+	q, err := t.allowDelivery(ctx, tg) // first, because producers begin to publish when they see a subscription
 	if err != nil {
-		return err
+		return nil, err
 	}
-	if err := t.letIn(ctx, q, arn); err != nil {
-		return err
+	defer t.checks.Delete(tg.topic)
+	return q, t.topics.attach(ctx, q, t.topics.knownARN(tg.topic), t.cfg.queues[tg].AllowFilter)
+}
+
+// allowDelivery returns the group's queue, and makes sure that SNS may deliver to it. The caller must
+// have the lock of resolve.
+func (t *Transport) allowDelivery(ctx context.Context, tg topicGroup) (*queue, error) {
+	q, err := t.queue(ctx, tg)
+	if err != nil {
+		return nil, err
 	}
-	if !t.cfg.dry { // Examine reports these itself
-		// This comes before attach, because producers begin to publish when they see a subscription.
-		if wrong, _ := t.topics.obstacles(ctx, q, arn, q.attrs["Policy"]); wrong != nil {
-			return errors.Join(wrong...)
-		}
+	arn, err := t.topics.topicARN(ctx, tg.topic)
+	if err == nil {
+		err = t.letIn(ctx, q, arn)
 	}
-	return t.topics.attach(ctx, q, arn, t.cfg.queues[tg].AllowFilter)
+	if err != nil || t.cfg.dry { // Examine reports the obstacles itself
+		return q, err
+	}
+	wrong, _ := t.topics.obstacles(ctx, q, arn, q.attrs["Policy"])
+	return q, errors.Join(wrong...)
 }
 
 // changesPolicy reports whether the transport may add to the policy of a queue.

@@ -47,11 +47,11 @@ func (t *Transport) requireNoFilter(ctx context.Context, topic string) error {
 	}
 	defer unlock()
 	stored, _ := t.filters.Load(topic)
-	if r, found := stored.(refusal); found && time.Since(r.at) < filtersKnownFor {
+	if r, found := stored.(checkResult); found && time.Since(r.at) < filtersKnownFor {
 		return r.err
 	}
 	if err = t.topics.findFilter(ctx, topic); ctx.Err() == nil {
-		t.filters.Store(topic, refusal{err, time.Now()})
+		t.filters.Store(topic, checkResult{err: err, at: time.Now()})
 	}
 	return err
 }

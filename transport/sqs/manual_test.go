@@ -100,7 +100,9 @@ func TestCheckWarnsOfAProducerThatListsASubscription(t *testing.T) {
 	const text = "version: 1\ntransport: {sqs: {create: true}}\ndatabases: {main: {url: \"${env:DATABASE_URL}\"}}\n" +
 		"outboxes: {default: {}}\nsubscriptions: {orders/billing: {}}\n"
 	for more, want := range map[string]bool{"": true, "inbox: {}\n": false} {
-		found, err := config.Examine(t.Context(), parsed(t, fakeaws.New(), text+more))
+		b := fakeaws.New()
+		b.MustCreate("orders_billing.fifo", nil)
+		found, err := config.Examine(t.Context(), parsed(t, b, text+more))
 		if err != nil || strings.Contains(fmt.Sprint(found.Warnings), "move the entry from subscriptions to queues") != want {
 			t.Errorf("with %q: %v, %v", more, found.Warnings, err)
 		}

@@ -72,10 +72,6 @@ func (p *planner) noted(id string) (attrs map[string]string, isNew bool) {
 	return attrs, found && !r.Exists
 }
 
-func (p *planner) ListQueues(ctx context.Context, in *awssqs.ListQueuesInput, _ ...func(*awssqs.Options)) (*awssqs.ListQueuesOutput, error) {
-	return listQueues(ctx, p.Client, in)
-}
-
 func (p *planner) CreateQueue(_ context.Context, in *awssqs.CreateQueueInput, _ ...func(*awssqs.Options)) (*awssqs.CreateQueueOutput, error) {
 	url := "planned/" + *in.QueueName
 	p.note(url, transport.Resource{Kind: "queue", Name: *in.QueueName}, in.Attributes)

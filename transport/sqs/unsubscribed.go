@@ -4,7 +4,11 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
+
+	awsarn "github.com/aws/aws-sdk-go-v2/aws/arn"
+	awssqs "github.com/aws/aws-sdk-go-v2/service/sqs"
 
 	"github.com/seambus/seambus/internal/flow/together"
 	"github.com/seambus/seambus/transport"
@@ -12,8 +16,9 @@ import (
 	"github.com/seambus/seambus/transport/internal/unread"
 )
 
-// SNS accepts a message for a topic without subscriptions, and drops it. So the transport sends nothing to a
-// topic until it has seen a subscription.
+// SNS accepts a message for a topic without subscriptions, and drops it. It also drops the messages for a
+// subscription whose queue was deleted. So the transport publishes to a topic only if a recent check has
+// found a subscription that can receive them.
 
 const subscribeFirst = "start a consumer, or run `seambus create` with its configuration"
 
@@ -22,31 +27,120 @@ func (c *config) needsSubscription(topic string) bool {
 	return c.fansOut(topic) && !c.unread.Has(topic)
 }
 
-// unsubscribed reports whether the SNS topic of a topic exists and has no confirmed subscription.
-func (t *snsTopics) unsubscribed(ctx context.Context, topic string) (bool, error) {
-	arn, err := t.existingARN(ctx, topic)
-	if arn == "" {
-		return false, err
-	}
-	for s, err := range t.subscriptions(ctx, arn) {
-		switch {
-		case sqsapi.NotFound(err): // a publish fails, so nothing is dropped
-			return false, nil
-		case err != nil || s.confirmed():
-			return false, err
-		}
-	}
-	return true, nil
+// checksSubscriptions is needsSubscription for a transport that publishes, unlike that of Examine or CreateMissing.
+func (c *config) checksSubscriptions(topic string) bool {
+	return c.needsSubscription(topic) && !c.dry && c.changed == nil
 }
 
-// askAgainAfter is how long requireSubscription repeats an error without asking SNS. A relay tries each
-// waiting key, and AWS allows an account only 30 calls a second that list subscriptions.
-const askAgainAfter = 5 * time.Second
+// receivers describes the confirmed subscriptions of an SNS topic.
+type receivers struct {
+	endpoints []string
+	// problem says why none of them receives messages. It is empty if one does, and if the SNS topic does not
+	// exist: publishing then fails, so nothing is dropped.
+	problem string
+}
 
-// refusal is the result of a check of a topic, with its time.
-type refusal struct {
+func (t *Transport) receivers(ctx context.Context, topic string) (r receivers, _ error) {
+	arn, err := t.topics.existingARN(ctx, topic)
+	if arn == "" {
+		return r, err
+	}
+	for s, err := range t.topics.subscriptions(ctx, arn) {
+		switch {
+		case sqsapi.NotFound(err):
+			return receivers{}, nil
+		case err != nil:
+			return receivers{}, err
+		case s.confirmed():
+			r.endpoints = append(r.endpoints, s.endpoint)
+		}
+	}
+	if slices.ContainsFunc(r.endpoints, func(queue string) bool { return !t.isDeleted(ctx, queue) }) {
+		return r, nil
+	}
+	problem := t.cfg.destination(topic) + " has no subscription"
+	if len(r.endpoints) > 0 {
+		problem += fmt.Sprintf(" whose queue exists (%s was deleted, or sqs:GetQueueUrl is not allowed on it)", nameInARN(r.endpoints[0]))
+	}
+	return receivers{problem: problem}, nil
+}
+
+// isDeleted reports whether the queue with this ARN is known not to exist. A producer often has no
+// permissions on the queues of its consumers, and GetQueueUrl then also answers that the queue does not
+// exist. So a second call must confirm the answer.
+func (t *Transport) isDeleted(ctx context.Context, queueARN string) bool {
+	arn, err := awsarn.Parse(queueARN)
+	if err != nil || arn.Service != "sqs" {
+		return false
+	}
+	inRegion := func(o *awssqs.Options) { o.Region = arn.Region }
+	_, err = t.client.GetQueueUrl(ctx, &awssqs.GetQueueUrlInput{QueueName: &arn.Resource, QueueOwnerAWSAccountId: &arn.AccountID}, inRegion)
+	if !isCertainlyMissing(err) {
+		return false
+	}
+	url := "https://sqs." + arn.Region + ".amazonaws.com/" + arn.AccountID + "/" + arn.Resource // only a parameter; the client chooses the endpoint
+	_, err = t.client.GetQueueAttributes(ctx, &awssqs.GetQueueAttributesInput{QueueUrl: &url}, inRegion)
+	return isCertainlyMissing(err)
+}
+
+// isCertainlyMissing excludes the answer "does not exist or you do not have access to it", which SQS
+// distinguishes only by its text.
+func isCertainlyMissing(err error) bool {
+	return sqsapi.NotFound(err) && !strings.Contains(err.Error(), "have access")
+}
+
+// How long the result of a check is used. A relay tries each waiting key, and AWS allows an account only
+// 30 calls per second that list subscriptions.
+const (
+	recheckAfterFailure = 5 * time.Second
+	recheckAfterSuccess = time.Minute
+)
+
+// checkResult is the result of a check of a topic, with its time.
+type checkResult struct {
 	err error
 	at  time.Time
+	// waiting is true if messages were refused because a subscription was missing.
+	waiting       bool
+	subscriptions int
+}
+
+func (t *Transport) lastCheck(topic string) checkResult {
+	stored, _ := t.checks.Load(topic)
+	last, _ := stored.(checkResult)
+	return last
+}
+
+// recentCheck returns the latest result of requireSubscription. current is false if it is time to ask again.
+func (t *Transport) recentCheck(topic string) (current bool, _ error) {
+	if !t.cfg.checksSubscriptions(topic) {
+		return true, nil
+	}
+	last := t.lastCheck(topic)
+	if last.err != nil && time.Since(last.at) < recheckAfterFailure {
+		return true, last.err
+	}
+	_, awaits := t.awaited.Load(topic)
+	return last.err == nil && !awaits && time.Since(last.at) < recheckAfterSuccess, nil
+}
+
+// recheckSubscriptions returns the latest result of requireSubscription, and renews it if it is too old.
+func (t *Transport) recheckSubscriptions(ctx context.Context, topic string) error {
+	if current, err := t.recentCheck(topic); current {
+		return err
+	}
+	ctx, unlock, err := t.resolve(ctx, topic)
+	if err != nil {
+		return err
+	}
+	defer unlock()
+	if current, err := t.recentCheck(topic); current {
+		return err
+	}
+	if err := t.requireSubscription(ctx, topic); err != nil {
+		return ended(ctx, err)
+	}
+	return nil
 }
 
 // requireSubscription returns an error unless SNS would deliver the messages of a topic. The caller must
@@ -54,28 +148,33 @@ type refusal struct {
 func (t *Transport) requireSubscription(ctx context.Context, topic string) error {
 	asking, cancel := context.WithTimeout(ctx, t.cfg.timeout)
 	defer cancel()
-	none, err := t.topics.unsubscribed(asking, topic)
+	last := t.lastCheck(topic)
+	awaited, awaits := t.awaited.Load(topic)
+	queue, _ := awaited.(string)
+	found, err := t.receivers(asking, topic)
+	next := checkResult{at: time.Now(), waiting: true, subscriptions: len(found.endpoints)}
 	switch {
-	case none:
-		err = unread.Error(t.cfg.destination(topic) + " has no subscription: " + subscribeFirst)
+	case err != nil && !last.at.IsZero() && last.err == nil && !awaits: // a failed recheck must not stop a working producer
+		t.cfg.log.WarnContext(ctx, "subscriptions of the SNS topic could not be checked", "topic", topic, "error", err)
+		next.waiting = false
 	case sqsapi.Denied(err):
-		err = unread.Error(fmt.Sprintf("%v: allow this call", err))
+		next.err, next.waiting = unread.Error(fmt.Sprintf("%v: allow this call", err)), last.waiting
 	case sqsapi.Throttled(err): // this call has its own limit, so other topics go on
-		err = fmt.Errorf("%w: %w", transport.ErrTopicUnavailable, err)
-	default:
+		next.err, next.waiting = fmt.Errorf("%w: %w", transport.ErrTopicUnavailable, err), last.waiting
+	case err != nil:
 		return sqsapi.OfCall(err)
+	case awaits && !slices.Contains(found.endpoints, queue) && !t.isDeleted(asking, queue):
+		next.err = t.cfg.notSwitchedError(topic, queue)
+	case found.problem != "":
+		next.err = unread.Error(found.problem + ": " + subscribeFirst)
+	case last.waiting && next.subscriptions != last.subscriptions: // a starting service may be about to subscribe further groups
+		next.err = fmt.Errorf("%w: %s has a new subscription, and its events wait a few seconds for further ones", transport.ErrTopicUnavailable, t.cfg.destination(topic))
+	default:
+		next.waiting = false
+		t.awaited.CompareAndDelete(topic, queue)
 	}
-	t.refusals.Store(topic, refusal{err, time.Now()})
-	return err
-}
-
-// recentRefusal returns the latest error of requireSubscription, or nil if it is time to ask again.
-func (t *Transport) recentRefusal(topic string) error {
-	stored, _ := t.refusals.Load(topic)
-	if r, found := stored.(refusal); found && time.Since(r.at) < askAgainAfter {
-		return r.err
-	}
-	return nil
+	t.checks.Store(topic, next)
+	return next.err
 }
 
 // examineSubscriptions warns of the topics whose events would wait for a subscription. It leaves out those of
@@ -91,17 +190,17 @@ func (t *Transport) examineSubscriptions(ctx context.Context, needs transport.Ne
 	var warnings together.Texts
 	together.Each(topics, func(topic string) bool {
 		turn, unlock, err := t.resolve(ctx, topic) // for the pause between calls
-		none := false
+		var found receivers
 		if err == nil {
 			defer unlock()
-			none, err = t.topics.unsubscribed(turn, topic)
+			found, err = t.receivers(turn, topic)
 		}
 		if err != nil {
 			warnings.Add(fmt.Sprintf("it is unknown whether %s has a subscription: %v", t.cfg.destination(topic), err))
-		} else if none {
-			warnings.Add(t.cfg.destination(topic) + " has no subscription, so its events wait in the outbox: " + subscribeFirst)
+		} else if found.problem != "" {
+			warnings.Add(found.problem + ", so its events wait in the outbox: " + subscribeFirst)
 		}
-		return none
+		return found.problem != ""
 	})
 	warnings.Report(warn)
 }

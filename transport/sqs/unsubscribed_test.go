@@ -70,10 +70,89 @@ func TestPublishFailsUntilTheSNSTopicHasASubscription(t *testing.T) {
 		await.Virtual(4 * time.Second)
 		waits(2)
 		await.Virtual(time.Second)
+		wantError(t, producer.Publisher().Publish(topic, keyed("a", "a1")), "has a new subscription")
+		await.Virtual(5 * time.Second)
 		publish(t, producer, keyed("a", "a1"))
+		await.Virtual(59 * time.Second)
 		publish(t, producer, keyed("a", "a2"))
-		if calls != 3 {
-			t.Errorf("%d listings, want none after the first with a subscription", calls)
+		if calls != 4 {
+			t.Errorf("%d listings, want none within a minute of the one that passed", calls)
+		}
+	})
+}
+
+func TestProducerNoticesThatItsOnlySubscriptionNoLongerReceives(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		change func(*fakeaws.Broker)
+		want   string // empty if publishing must continue
+	}{
+		"subscription deleted": {unsubscribeAll, "has no subscription"},
+		"queue deleted":        {func(b *fakeaws.Broker) { b.Delete(queue) }, queue + " was deleted"},
+		"another queue remains": {func(b *fakeaws.Broker) {
+			b.MustCreate("other.fifo", nil)
+			_, _ = fakeaws.SNS{Broker: b}.Subscribe(context.Background(), &awssns.SubscribeInput{TopicArn: new(ownTopic), Endpoint: new(b.Attributes("other.fifo")["QueueArn"])})
+			b.Delete(queue)
+		}, ""},
+		"listing fails":        {func(b *fakeaws.Broker) { deny(b, "ListSubscriptionsByTopic") }, ""},
+		"no access to queues":  {func(b *fakeaws.Broker) { deny(b, "GetQueueUrl") }, ""},
+		"denial looks missing": {hideQueues("The specified queue does not exist.", "AccessDenied"), ""},
+		"ambiguous answers":    {hideQueues("The specified queue does not exist or you do not have access to it.", "QueueDoesNotExist"), ""},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			b := provisioned(t, nil, nil)
+			producer := fanned(t, b)
+			publish(t, producer, keyed("a", "a1"))
+			c.change(b)
+			await.Virtual(time.Minute)
+			err := producer.Publisher().Publish(topic, keyed("a", "a2"))
+			if errors.Is(err, transport.ErrTopicUnavailable) != (c.want != "") || (err == nil) != (c.want == "") || !strings.Contains(fmt.Sprint(err), c.want) {
+				t.Errorf("%s: got %v, want %q", name, err, c.want)
+			}
+		})
+	}
+}
+
+func unsubscribeAll(b *fakeaws.Broker) {
+	ctx, topics := context.Background(), fakeaws.SNS{Broker: b}
+	out, _ := topics.ListSubscriptionsByTopic(ctx, &awssns.ListSubscriptionsByTopicInput{TopicArn: new(ownTopic)})
+	for _, s := range out.Subscriptions {
+		_, _ = topics.Unsubscribe(ctx, &awssns.UnsubscribeInput{SubscriptionArn: s.SubscriptionArn})
+	}
+}
+
+// hideQueues answers as SQS may for a caller without permissions: GetQueueUrl says that the queue does not exist.
+func hideQueues(text, attributesCode string) func(*fakeaws.Broker) {
+	return func(b *fakeaws.Broker) {
+		b.Inject(fakeaws.Faults{Call: func(op string) error {
+			if code := map[string]string{"GetQueueUrl": "QueueDoesNotExist", "GetQueueAttributes": attributesCode}[op]; code != "" {
+				return fakeaws.Error(code, "%s", text)
+			}
+			return nil
+		}})
+	}
+}
+
+func TestBridgeKeepsItsMessagesAfterTheLastSubscriptionIsDeleted(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		b := provisioned(t, nil, nil)
+		source := newTransport(t, b, sqs.WithCreate(), sqs.WithQueue(topic, group, sqs.Queue{Name: "source.fifo"}))
+		publish(t, source, keyed("a", "a1"))
+		ctx, stop := context.WithCancel(t.Context())
+		bridge, ended := fanned(t, b), make(chan sqs.Bridged)
+		go func() {
+			done, _ := bridge.Bridge(ctx, sqs.Queue{Name: "source.fifo", DeduplicationIDs: "unique"}, topic)
+			ended <- done
+		}()
+		await.Virtual(time.Second)
+		unsubscribeAll(b)
+		await.Virtual(time.Minute)
+		publish(t, source, keyed("a", "a2"))
+		await.Virtual(time.Minute)
+		stop()
+		if done := <-ended; done.Moved != 1 || fmt.Sprint(b.Left("source.fifo")) != "[a2]" {
+			t.Errorf("the bridge moved %d messages and left %v, want that a2 stays", done.Moved, b.Left("source.fifo"))
 		}
 	})
 }

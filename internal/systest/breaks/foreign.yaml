@@ -189,27 +189,6 @@
   package: transport/sqs
   test: TestBridgeKeepsAMessageThatAFilterWouldWithhold
 
-- promise: A second group of a topic without SNS is refused.
-  file: transport/sqs/secondgroup.go
-  old: 'case missing || other'
-  new: 'case !missing && other'
-  package: transport/sqs
-  test: TestSecondGroupWithoutSNSIsRefused
-
-- promise: The first group of a topic without SNS starts beside a later queue.
-  file: transport/sqs/secondgroup.go
-  old: '&& a <= b'
-  new: '&& a != b'
-  package: transport/sqs
-  test: TestSecondGroupWithoutSNSIsRefused
-
-- promise: Two groups without SNS whose queues have the same age are refused.
-  file: transport/sqs/secondgroup.go
-  old: '&& a <= b'
-  new: '&& a < b'
-  package: transport/sqs
-  test: TestGroupsWhoseQueuesHaveTheSameAgeAreBothRefused
-
 - promise: Only a group with any_order reads a standard queue.
   file: transport/sqs/transport.go
   old: 'Unordered: q.standard(), '

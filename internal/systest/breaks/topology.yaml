@@ -118,10 +118,10 @@
 
 - promise: A producer sends nothing to an SNS topic without a subscription.
   file: transport/sqs/transport.go
-  old: 'if err == nil && publishes &&'
-  new: 'if err == nil && !publishes &&'
+  old: 'return b, t.recheckSubscriptions(ctx, topic)'
+  new: 'return b, nil'
   package: transport/sqs
-  test: TestPublishFailsUntilTheSNSTopicHasASubscription
+  test: TestProducerNoticesThatItsOnlySubscriptionNoLongerReceives
 
 - promise: Check finds an SNS topic without a subscription through the outbox.
   file: transport/sqs/unsubscribed.go

@@ -108,12 +108,33 @@ func (w *world) proxiedURL(text string) string {
 
 func addressVariable(n int) string { return fmt.Sprint("TEST_ADDRESS_", n) }
 
+// withQueues returns the transport's settings. On SQS without SNS they name the queue of each group in the file.
+func (w *world) withQueues() settings {
+	if w.broker != "SQS" || w.transport["sole_group"] != nil {
+		return w.transport
+	}
+	queues := settings{}
+	subscriptions, _ := w.file["subscriptions"].(settings)
+	for name := range subscriptions {
+		queues[name] = settings{}
+	}
+	watched, _ := w.file["watch"].([]any)
+	for _, topic := range watched {
+		queues[fmt.Sprint(topic, "/shop-watch")] = settings{}
+	}
+	configured, _ := w.transport["queues"].(settings)
+	maps.Copy(queues, configured)
+	transport := maps.Clone(w.transport)
+	transport["queues"] = queues
+	return transport
+}
+
 // program returns the test program with a new copy of the file, and the path of this copy.
 func (w *world) program(addresses []string) (*exec.Cmd, string) {
 	w.t.Helper()
 	file := maps.Clone(w.file)
 	if file["transport"] == nil {
-		file["transport"] = settings{w.scheme: w.transport}
+		file["transport"] = settings{w.scheme: w.withQueues()}
 	}
 	text, err := yaml.Marshal(file)
 	must(w.t, err)

@@ -28,6 +28,7 @@
 //   - held.go, keyless.go: held rows are read again when they are due.
 //   - topics.go: a topic that refuses rows gets one call at a time.
 //   - subscriptions.go: the rows of a topic are held while it awaits a subscription.
+//   - directqueues.go: after a switch to SNS, a topic waits for the queue that it was sent to.
 //   - breaker.go: an unavailable broker opens a circuit breaker.
 //   - backlog.go, balance.go: a busy key or a slow topic leaves room and workers to the others.
 //

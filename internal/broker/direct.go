@@ -1,0 +1,21 @@
+package broker
+
+// DirectSender is a transport that sends a topic either directly to the queue of its only group, or through
+// a fan-out. After a switch to the fan-out, that group receives nothing until its queue is subscribed. The
+// transport has no storage, so the relay remembers the queue for it.
+type DirectSender interface {
+	// DirectQueue identifies the queue to which messages of topic were sent. It returns "" for a fan-out.
+	DirectQueue(topic string) string
+	// AwaitQueue makes Publish refuse a fanned-out topic while the queue exists and is not subscribed.
+	AwaitQueue(topic, queue string)
+}
+
+// DirectSender returns the transport of a topic if it is a [DirectSender], or nil. replaced is true if the
+// topic's route leaves another transport, so that an earlier queue is no longer needed.
+func (t Transport) DirectSender(topic string) (s DirectSender, replaced bool) {
+	s, _ = t.For(topic).given.(DirectSender)
+	if r := t.Routes(); r != nil {
+		replaced = r.Route(topic).From != "" || r.Route(topic).Force
+	}
+	return s, replaced
+}
