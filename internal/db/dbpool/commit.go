@@ -24,10 +24,21 @@ type commitWatch struct {
 	patience time.Duration
 	// beyondCaller is set if ending the COMMIT would cancel it. It then goes on after the caller's context.
 	beyondCaller atomic.Bool
+	progress     atomic.Bool // see NoteCommitProgress
 
 	mu       sync.Mutex
 	returned bool
 	stop     context.CancelFunc // ends the watch, if it has begun
+}
+
+type commitWatchKey struct{}
+
+// NoteCommitProgress extends the deadline of the running commit. A MySQL connection calls it for each buffered
+// INSERT, with the context of BeginTx or of the committing statement.
+func NoteCommitProgress(ctx context.Context) {
+	if w, ok := ctx.Value(commitWatchKey{}).(*commitWatch); ok {
+		w.progress.Store(true)
+	}
 }
 
 // commit runs a call that contains COMMIT. The caller has locked mu.
@@ -134,7 +145,7 @@ func (t *Tx) awaitSilence(ctx context.Context) {
 			return
 		}
 		asking, stop := context.WithTimeout(ctx, half)
-		busy = (t.ctx.Err() == nil || t.watch.beyondCaller.Load()) && t.stillCommits(asking, time.Since(began))
+		busy = (t.ctx.Err() == nil || t.watch.beyondCaller.Load()) && (t.watch.progress.Swap(false) || t.stillCommits(asking, time.Since(began)))
 		if !busy {
 			<-asking.Done() // the answer to the COMMIT may be on its way
 		}

@@ -100,7 +100,7 @@ func (t *Tx) begin(options *sql.TxOptions) error {
 	mysql := t.pool.dialect.Name() == dialect.MySQL
 	if mysql {
 		// When ctx ends, database/sql would roll back without a deadline, and not restore the session.
-		t.own, t.cancel = context.WithCancel(context.WithoutCancel(t.ctx))
+		t.own, t.cancel = context.WithCancel(context.WithValue(context.WithoutCancel(t.ctx), commitWatchKey{}, &t.watch))
 		t.waits.Store(true)
 		defer t.waits.Store(false)
 		t.stop = context.AfterFunc(t.ctx, t.abandon)

@@ -15,6 +15,9 @@ import (
 // ErrNoAnswer is wrapped by the error of a call that took longer than the patience of its pool.
 var ErrNoAnswer = errors.New("the database did not answer")
 
+// ErrConflict is wrapped by an error that, like a deadlock, may not recur if the whole transaction is repeated.
+var ErrConflict = errors.New("the transaction conflicts with a concurrent one")
+
 // Trouble is the reason why a database refuses statements, if an error shows it.
 type Trouble string
 
@@ -58,6 +61,9 @@ func TroubleOf(err error) Trouble {
 	}
 	if errors.Is(err, ErrNoAnswer) {
 		return Unanswered
+	}
+	if errors.Is(err, ErrConflict) {
+		return Deadlock
 	}
 	text := err.Error()
 	var hidden interface{ HiddenText() string } // see package password

@@ -26,3 +26,14 @@ func inIf(micros sql.NullInt64) time.Time {
 
 // until returns the microseconds from now to t. It returns zero if t has passed.
 func until(t time.Time) int64 { return max(time.Until(t), 0).Microseconds() }
+
+// relativeTime scans microseconds from now, as [inIf] converts them.
+type relativeTime time.Time
+
+// Scan implements [sql.Scanner].
+func (t *relativeTime) Scan(value any) error {
+	var micros sql.NullInt64
+	err := micros.Scan(value)
+	*t = relativeTime(inIf(micros))
+	return err
+}

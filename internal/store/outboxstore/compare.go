@@ -15,22 +15,29 @@ import (
 
 // Comparison looks in the caller's transaction for a rival of r: a stored row with its id and topic that
 // may be another event. It returns nil if there is none. Two ciphertexts always differ, so the caller
-// decides by the rival's type, key, content type and payload. If x cannot return rows, these are empty.
+// decides by the rival's type, key, content type, payload and creation time. If x cannot return rows, these are empty.
 type Comparison func(ctx context.Context, x dialect.Execer, r *Row) (rival *Row, err error)
 
 // CompareRecorded is a [Comparison] with the events that are not scheduled. Call it after [Writer.Insert].
 func (s *Writer) CompareRecorded(ctx context.Context, x dialect.Execer, r *Row) (*Row, error) {
+	return s.compare(ctx, x, `seambus_outbox`, isRival(notErased)+latest, r)
+}
+
+// CompareVisible is [Writer.CompareRecorded] before the insert. It takes no lock, so it may miss a recent row.
+func (s *Writer) CompareVisible(ctx context.Context, x dialect.Execer, r *Row) (*Row, error) {
 	return s.compare(ctx, x, `seambus_outbox`, isRival(notErased), r)
 }
 
 // CompareScheduled is a [Comparison] with the scheduled events. Call it only for an id that is scheduled.
 func (s *Writer) CompareScheduled(ctx context.Context, x dialect.Execer, r *Row) (*Row, error) {
-	return s.compare(ctx, x, `seambus_outbox_scheduled`, isRival(""), r)
+	return s.compare(ctx, x, `seambus_outbox_scheduled`, isRival("")+latest, r)
 }
 
 const (
-	rivalColumns = `type, partition_key, content_type, payload`
+	rivalColumns = `type, partition_key, content_type, payload, {until created_at}`
 	notErased    = ` AND NOT ` + isErased
+	// On MySQL the snapshot may not show the row. The transaction has this lock already.
+	latest = ` {mysql FOR UPDATE}`
 )
 
 // isRival returns the condition for [rivalArgs]. A row with the same cause may have another payload,
@@ -57,13 +64,10 @@ type RowScanner interface {
 	ScanRow(ctx context.Context, query string, args []any, into ...any) error
 }
 
-// compare locks on MySQL, because the snapshot may not show the row. The transaction has that lock
-// already.
 func (s *Writer) compare(ctx context.Context, x dialect.Execer, table, where string, r *Row) (*Row, error) {
 	if r.Origin != Chosen {
 		return nil, nil
 	}
-	where += ` {mysql FOR UPDATE}`
 	rival, args := *r, rivalArgs(r)
 	query := s.Once(`SELECT ` + rivalColumns + ` FROM ` + table + where)
 	err := s.Pool.Do(ctx, func(ctx context.Context) error {
@@ -82,7 +86,9 @@ func (s *Writer) compare(ctx context.Context, x dialect.Execer, table, where str
 }
 
 // compared returns the destinations of [rivalColumns].
-func (r *Row) compared() []any { return []any{&r.Type, &r.Key, &r.ContentType, &r.Payload} }
+func (r *Row) compared() []any {
+	return []any{&r.Type, &r.Key, &r.ContentType, &r.Payload, (*relativeTime)(&r.Created)}
+}
 
 func queryRow(ctx context.Context, x dialect.Execer, query string, args []any, into ...any) error {
 	if x, ok := x.(RowScanner); ok {
@@ -117,10 +123,14 @@ func (s *Writer) QueueCompare(to Queue, r *Row, judge func(rival *Row) error) {
 	if r.Origin != Chosen {
 		return
 	}
+	args, differs := append(rivalArgs(r), r.ContentType), ``
+	if hasTimestamps(r.Payload) {
+		args, differs = append(args, timestampPattern, repeatTolerance.Seconds()), ` AND `+isNoRepeat
+	}
 	query := s.Once(`SELECT ` + rivalColumns + `,
-  CASE WHEN type <> $3 OR partition_key <> $4 OR content_type = $8 AND content_type <> '` + seal.ContentType + `'
+  CASE WHEN type <> $3 OR partition_key <> $4 OR content_type = $8 AND content_type <> '` + seal.ContentType + `'` + differs + `
   THEN CAST('` + otherEvent + `' || event_id AS integer) END FROM seambus_outbox` + isRival(notErased))
-	to.QueueRow(query.Text, query.Args(append(rivalArgs(r), r.ContentType)...), func(scan func(into ...any) error) error {
+	to.QueueRow(query.Text, query.Args(args...), func(scan func(into ...any) error) error {
 		rival := *r
 		switch err := scan(append(rival.compared(), nil)...); {
 		case err == nil:

@@ -26,6 +26,7 @@
 //	insert.go                [Writer] records events
 //	  queue.go               records them in a batch that the caller sends
 //	  compare.go             compares an event with the stored one that has its id
+//	  repeat.go              recognizes a repeated event whose timestamps have advanced
 //	  schedule.go            schedules and cancels events
 //	  guard.go, keylock.go   the locks that scheduling needs
 //	  rights.go              what a user with few rights leaves out

@@ -50,6 +50,7 @@ type Row struct {
 	Shard         int // -1 if another program wrote the row; the relay then sets it
 	Origin        IDOrigin
 	Cause         string // of a new row: the id of the handled event, whose handler may have recorded the row before
+	Repeated      bool   // of a new row: the handler's transaction has recorded its id before
 	State         State
 }
 
