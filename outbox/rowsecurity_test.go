@@ -92,3 +92,22 @@ func TestRelayWithoutARightToTheAuditMovesScheduledEvents(t *testing.T) {
 	f.await(t, 2)
 	await.That(t, "the log names the dropped event", func() bool { return log.has("event_ids=[used]") })
 }
+
+func TestRowSecurityOnTheMigrationsTableIsNamed(t *testing.T) {
+	t.Parallel()
+	d := dialecttest.Postgres(t)
+	owner := d.Migrated(t, dialect.SetOutbox)
+	db := d.Limited(t, "ALL ON ALL TABLES IN SCHEMA "+d.Schema()).Open(t)
+	run(t, owner, "ALTER TABLE seambus_migrations ENABLE ROW LEVEL SECURITY")
+	_, err := outbox.New(db, newFake(), outbox.WithMigrate())
+	hidden(t, err, "seambus_migrations")
+	for _, change := range []string{"SELECT 1", "CREATE POLICY tenant ON seambus_migrations USING (false)"} {
+		run(t, owner, change)
+		_, err = outbox.New(db, newFake())
+		if hidden(t, err, "seambus_migrations"); err != nil && strings.Contains(err.Error(), dbschema.MigrateUp) {
+			t.Errorf("a migration does not help: %v", err)
+		}
+	}
+	run(t, owner, "CREATE POLICY seambus ON seambus_migrations USING (true)")
+	newBox(t, db, newFake())
+}

@@ -3,7 +3,8 @@
 //
 // In reading order: migrate.go lists the steps, migrator.go applies them, script.go gives the same
 // statements to other tools, adopt.go takes over tables whose steps are not listed, check.go is the
-// check at a start, and needs.go and rights.go are about rights.
+// check at a start, trigger.go checks and repairs the commit-order trigger, and needs.go
+// and rights.go are about rights.
 package dbschema
 
 import (

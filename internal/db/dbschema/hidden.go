@@ -27,7 +27,7 @@ var policyCommands = map[rune]string{'r': "'r', 'read'", 'i': "'a', 'insert'", '
 
 // hidden returns an error for each table in which row-level security prevents everything that one
 // of the needs requires.
-func (d Schema) hidden(ctx context.Context, db *sql.DB, prefix string, needs ...need) error {
+func (d Schema) hidden(ctx context.Context, q dialect.Querier, prefix string, needs ...need) error {
 	if d.Name() != dialect.Postgres {
 		return nil
 	}
@@ -37,7 +37,7 @@ func (d Schema) hidden(ctx context.Context, db *sql.DB, prefix string, needs ...
 			wanted = append(wanted, fmt.Sprintf("('%s', %s)", dialect.Prefixed(n.table, prefix), policyCommands[does]))
 		}
 	}
-	errs, err := dbpool.Collect(ctx, dbpool.NewRunner(db, d.Dialect, prefix), db, func(rows *sql.Rows) (error, error) {
+	errs, err := dbpool.Collect(ctx, dbpool.NewRunner(nil, d.Dialect, prefix), q, func(rows *sql.Rows) (error, error) {
 		h := new(hiddenError)
 		return h, rows.Scan(&h.table, &h.actions)
 	}, fmt.Sprintf(withoutPolicy, strings.Join(wanted, ", ")))

@@ -62,8 +62,8 @@ WHERE relname = CAST($1 AS text) AND relkind IN ('r', 'p') AND has_table_privile
   AND (to_regclass(CAST($2 AS text)) IS NULL OR nspname = ANY (current_schemas(false)))
 ORDER BY c.oid DESC`
 
-// Misplaced is for a set that has no listed steps. It returns an error that wraps [ErrSchema] if the
-// tables exist all the same: they are in another schema of PostgreSQL, or their steps are not listed.
+// Misplaced is for a set that has no listed steps. It returns an error if the tables exist
+// all the same: they are in another schema of PostgreSQL, or their steps are not listed or hidden by a policy.
 // It returns nil if it cannot tell.
 func (d Schema) Misplaced(ctx context.Context, db *sql.DB, set, prefix string) error {
 	if d.Name() != dialect.Postgres {
@@ -83,6 +83,10 @@ func (d Schema) Misplaced(ctx context.Context, db *sql.DB, set, prefix string) e
 		return nil
 	}
 	if i := slices.IndexFunc(places, func(p place) bool { return p.inPath }); i >= 0 {
+		var filtered bool
+		if db.QueryRowContext(ctx, `SELECT row_security_active(CAST($1 AS text))`, prefix+"migrations").Scan(&filtered) == nil && filtered {
+			return &hiddenError{prefix + "migrations", "read"}
+		}
 		return errtext.Reworded(fmt.Sprintf("schema %s: the tables exist, but the table of migrations does not list their steps (was it emptied?): %v",
 			places[i].schema, ErrSchema), ErrSchema)
 	}

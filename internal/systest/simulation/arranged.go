@@ -178,9 +178,9 @@ func (sendAgainstNumbers) run(w *world) {
 // due. It commits when [world.count] finds one of the rows.
 //
 // Its event keeps the lower number. That happens only if the two commits race, so the step turns off the
-// trigger of PostgreSQL.
+// trigger of PostgreSQL. It empties the function, because producers refuse to start with a disabled trigger.
 func (w *world) writeBesideDueEvent(rows string) writes {
-	_, err := w.plain.ExecContext(w.ctx, `ALTER TABLE seambus_outbox DISABLE TRIGGER seambus_outbox_renumber`)
+	_, err := w.plain.ExecContext(w.ctx, `CREATE OR REPLACE FUNCTION seambus_outbox_renumber() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN NULL; END'`)
 	w.ok("turn off the trigger", err)
 	due := write{topic: "orders", key: "k0", records: true, delay: 20 * time.Millisecond}
 	return writes{List: []write{{topic: "orders", key: "k0", records: true, beforeCommit: func() {
