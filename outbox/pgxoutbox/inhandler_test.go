@@ -17,12 +17,12 @@ import (
 	"github.com/seambus/seambus/outbox/pgxoutbox"
 )
 
-func TestInTxFailsOnlyWhileAHandlerOfTheSameDatabaseRuns(t *testing.T) {
+func TestOnlySendFailsWhileAHandlerOfTheSameDatabaseRuns(t *testing.T) {
 	t.Parallel()
 	b, broker := setUp(t)
 	box, err := outbox.New(b.db, broker)
 	check(t, err)
-	for db, want := range map[*sql.DB]error{b.db: inbox.ErrNested, dialecttest.SQLite(t).Open(t): nil} {
+	for db, ofSend := range map[*sql.DB]error{b.db: inbox.ErrNested, dialecttest.SQLite(t).Open(t): nil} {
 		in, err := inbox.New(db, inbox.WithMigrate())
 		check(t, err)
 		for name, inTx := range map[string]func(context.Context) error{
@@ -32,6 +32,7 @@ func TestInTxFailsOnlyWhileAHandlerOfTheSameDatabaseRuns(t *testing.T) {
 			},
 			"Send": func(ctx context.Context) error { return pgxoutbox.Send(ctx, box, b.pool, new(pgx.Batch)) },
 		} {
+			want := map[string]error{"Send": ofSend}[name]
 			for _, result := range []error{nil, errors.New("failed")} {
 				kept := make(chan context.Context, 1)
 				handle := in.Middleware("billing")(func(msg *message.Message) ([]*message.Message, error) {
@@ -99,4 +100,31 @@ func TestRecordInASecondTransactionOfAHandlerIsRefused(t *testing.T) {
 			t.Errorf("%s: got %v, want %v", name, err, c.want)
 		}
 	}
+}
+
+func TestInTxJoinsTheTransactionOfItsHandler(t *testing.T) {
+	t.Parallel()
+	s, failure := newSeller(t), errors.New("out of stock")
+	in, err := inbox.New(s.db, inbox.WithMigrate())
+	check(t, err)
+	sell := func(ctx context.Context, n int, id string, result error) error {
+		return pgxoutbox.InTx(ctx, s.box, s.pool, func(tx pgx.Tx) error {
+			_, err := tx.Exec(ctx, `INSERT INTO sales VALUES ($1)`, n)
+			return errors.Join(err, s.box.Record(ctx, pgxoutbox.Tx(tx), sales, sold{id, "k"}), result)
+		})
+	}
+	for _, result := range []error{failure, nil} {
+		handle := in.Middleware("billing")(func(msg *message.Message) ([]*message.Message, error) {
+			ctx := msg.Context()
+			if sell(ctx, 1, "a", nil) != nil || sell(ctx, 1, "conflict", nil) == nil || !errors.Is(sell(ctx, 2, "failed", failure), failure) {
+				t.Error("only the first call must succeed")
+			}
+			return nil, errors.Join(sell(ctx, 3, "b", nil), result)
+		})
+		if _, err := handle((&event.Envelope{ID: event.NewID(), Source: "shop", Type: "order.placed"}).Message()); !errors.Is(err, result) {
+			t.Fatal(err)
+		}
+	}
+	s.await(t, "a", "b")
+	s.wantRows("1 3")
 }
