@@ -50,14 +50,14 @@ func (b *beginner) admit(ctx context.Context) error {
 }
 
 func (b *beginner) compareBroker(ctx context.Context) error {
-	kind := swap.Kind(b.transport, b.Topic.Name())
-	if b.past.Broker == "" || b.past.Broker == kind {
+	current, former := swap.BrokerOf(b.transport, b.Topic.Name()), swap.Broker{Kind: b.past.Broker, ID: b.past.BrokerID}
+	if !current.Replaces(former) {
 		return nil
 	}
-	if leaves, err := b.move.Leaves(ctx, b.transport, b.past.Broker); err != nil || !leaves {
+	if leaves, err := b.move.Leaves(ctx, b.transport, former); err != nil || !leaves {
 		return err
 	}
-	if err := b.inbox.Move(ctx, kind); err != nil {
+	if err := b.inbox.Move(ctx, current.Kind, current.ID); err != nil {
 		return fmt.Errorf("store the group's broker in seambus_retentions: %w", dialect.Explain(err))
 	}
 	return nil

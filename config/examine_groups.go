@@ -6,11 +6,13 @@ import (
 	"errors"
 	"slices"
 
+	"github.com/seambus/seambus/config/internal/file"
 	"github.com/seambus/seambus/internal/broker"
 	"github.com/seambus/seambus/internal/db/dbschema"
 	"github.com/seambus/seambus/internal/db/dialect"
 	"github.com/seambus/seambus/internal/flow/newgroup"
 	"github.com/seambus/seambus/internal/store/inboxstore"
+	"github.com/seambus/seambus/internal/swap"
 	"github.com/seambus/seambus/transport"
 )
 
@@ -30,7 +32,7 @@ func (x *examination) newGroups(ctx context.Context, b namedTransport, needs tra
 		return
 	}
 	t, err := x.openToRead(ctx, b, needs)
-	if errors.Is(err, errNoLog) {
+	if errors.Is(err, errNoLog) || errors.Is(err, errLogNotReady) {
 		return
 	} else if err != nil {
 		x.unknown("the backlog of new groups is unknown: "+err.Error(), "run the check again", b.path...)
@@ -61,6 +63,38 @@ func (x *examination) neverStarted(ctx context.Context, subs []transport.Subscri
 	return subs, err
 }
 
+// usedBroker is a broker whose ID is stored in the outbox or inbox at path.
+type usedBroker struct {
+	swap.Broker
+	path []string
+}
+
+// replacedBroker warns if the only transport leads to another broker of the same kind than the
+// relay or a group has used.
+func (x *examination) replacedBroker(ctx context.Context, b namedTransport, needs transport.Needs) {
+	if x.databases.Wait(); len(x.usedBrokers) == 0 {
+		return
+	}
+	current := swap.Broker{Kind: x.usedBrokers[0].Kind, ID: "new"}
+	switch t, err := x.openToRead(ctx, b, needs); {
+	case err == nil:
+		current = swap.BrokerOf(t, "")
+		_ = t.Close() // nothing was written
+	case errors.Is(err, errLogNotReady):
+		return
+	case !errors.Is(err, errNoLog):
+		x.unknown("the broker's ID is unknown: "+err.Error(), "run the check again", b.path...)
+		return
+	}
+	var warned [][]string
+	for _, used := range x.usedBrokers {
+		if current.Replaces(used.Broker) && !slices.ContainsFunc(warned, func(p []string) bool { return slices.Equal(p, used.path) }) {
+			warned = append(warned, used.path)
+			x.warn("has used "+file.Printable(used.NameBeside(current))+", so its events will wait", swap.ReplacedRemedy(used.Broker, broker.Of(b.settings()), "TOPIC"), used.path...)
+		}
+	}
+}
+
 // withDatabase calls fn with a database, unless that is a SQLite file that does not exist yet.
 func (x *examination) withDatabase(ctx context.Context, name string, fn func(dialect.Dialect, *sql.DB) error) error {
 	db, opened, err := x.open(ctx, name)
@@ -77,21 +111,30 @@ func (x *examination) withDatabase(ctx context.Context, name string, fn func(dia
 	return fn(d, db)
 }
 
-var errNoLog = errors.New("the tables of the sql transport are not migrated yet")
+var (
+	errNoLog       = errors.New("the tables of the sql transport do not exist")
+	errLogNotReady = errors.New("the tables of the sql transport are not ready") // their examination reports why
+)
 
-// openToRead opens a transport without creating anything. It returns errNoLog if the sql transport
-// would have to migrate its tables.
+// openToRead opens a transport without creating or migrating anything.
 func (x *examination) openToRead(ctx context.Context, b namedTransport, needs transport.Needs) (broker.Transport, error) {
 	if _, isLog := b.Settings.(logSettings); isLog {
 		database, prefix, _ := x.config.TransportTables()
-		migrated := false
+		state := errNoLog
 		err := x.withDatabase(ctx, database, func(d dialect.Dialect, db *sql.DB) error {
 			missing, err := dbschema.Of(d).Missing(ctx, db, dialect.SetLog, prefix)
-			migrated = len(missing) == 0
+			if len(missing) == 0 {
+				state = nil
+			} else if missing[0].Version > 1 {
+				state = errLogNotReady
+			}
 			return err
 		})
-		if err != nil || !migrated { // the examination of the tables reports the error
-			return broker.Transport{}, errNoLog
+		if err != nil {
+			state = errLogNotReady
+		}
+		if state != nil {
+			return broker.Transport{}, state
 		}
 	}
 	t, err := b.Settings.Open(ctx, transport.Needs{ReadOnly: true, Logger: needs.Logger, Database: needs.Database})

@@ -76,8 +76,8 @@ func (internals) Attach(in *Inbox, topic string, cfg transport.SubscriberConfig,
 				}
 			}
 		},
-		Move: func(ctx context.Context, broker string) error {
-			return in.store.Subscriptions.SetBroker(ctx, sub, broker)
+		Move: func(ctx context.Context, kind, id string) error {
+			return in.store.Subscriptions.SetBroker(ctx, sub, kind, id)
 		},
 		ID: func(ctx context.Context) (string, error) {
 			for {

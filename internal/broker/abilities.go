@@ -207,6 +207,15 @@ func (t Transport) Identify(ctx context.Context, topic, group string) (transport
 	return i.Identify(ctx, topic, group)
 }
 
+// BrokerID returns an ID that the broker keeps for as long as its data, also at a new address. It is
+// empty if the broker has none, or if t is not open yet. Call [Transport.For] first.
+func (t Transport) BrokerID() string {
+	if i, ok := t.Opened().given.(interface{ BrokerID() string }); ok {
+		return i.BrokerID()
+	}
+	return ""
+}
+
 // Listers returns the transports of a topic whose brokers name the members of a group.
 func (t Transport) Listers(topic string) (all []roster.Lister) {
 	for _, one := range t.Each(topic) {

@@ -20,3 +20,7 @@ func (t *Transport) Identify(ctx context.Context, topic, group string) (transpor
 	id := fmt.Sprintf("sql %q %q", tables, topic)
 	return transport.Identity{Topic: id, Group: id + " " + group}, nil
 }
+
+// BrokerID identifies the log's tables by the time of their first migration. It survives a failover, and
+// a dump that is restored elsewhere. Relays and groups treat another ID as a change of broker.
+func (t *Transport) BrokerID() string { return t.store.id }

@@ -5,6 +5,7 @@ import (
 	"database/sql"
 	"errors"
 	"fmt"
+	"strconv"
 	"strings"
 	"time"
 
@@ -30,6 +31,7 @@ type store struct {
 	keeper  *keeper // chooses the connections; if it is nil, each call takes any connection from the pool
 	epoch   int64   // of keeper, in which the statements must run
 	routine bool    // the statements only keep leases; see [keeper.use]
+	id      string  // see Transport.BrokerID; set by open
 }
 
 // newestEnd looks at the messages, because the rows of seambus_log_partitions do not change on
@@ -67,6 +69,11 @@ func (s *store) open(ctx context.Context, migrate bool) error {
 	} else if err != nil {
 		return err
 	}
+	created, err := dbschema.Of(s.Dialect).CreatedAt(ctx, s.db, dialect.SetLog, s.Prefix)
+	if err != nil {
+		return fmt.Errorf("identify the log: %w", err)
+	}
+	s.id = strconv.FormatInt(created, 10)
 	return s.checkDriver(ctx)
 }
 

@@ -27,6 +27,7 @@ type cluster struct {
 	settings Settings
 	config   *sarama.Config
 	client   sarama.Client
+	id       string       // of the cluster
 	log      *slog.Logger // may be nil
 	found    sync.Map     // names of topics that exist
 }
@@ -72,7 +73,13 @@ func (s *Settings) open(ctx context.Context, needs transport.Needs) (wmdriver.Br
 		return nil, err
 	}
 	var pub *wmkafka.Publisher
-	if err = c.reach(ctx, func() error { return c.Ping(ctx) }); err == nil {
+	greet := func() (err error) {
+		if err = c.Ping(ctx); err == nil {
+			c.id, err = c.askClusterID(ctx)
+		}
+		return err
+	}
+	if err = c.reach(ctx, greet); err == nil {
 		pub, err = c.newPublisher(config)
 	}
 	if err != nil {

@@ -32,3 +32,11 @@ func (d Schema) InstanceID(ctx context.Context, db *sql.DB, set, prefix string) 
 FROM seambus_migrations WHERE set_name = $1 AND version = 1`, set).Scan(&name, &created)
 	return fmt.Sprint(name, " ", created), err
 }
+
+// CreatedAt returns the time of the set's first migration in microseconds since 1970. It identifies
+// the tables wherever they are restored or replicated to.
+func (d Schema) CreatedAt(ctx context.Context, db *sql.DB, set, prefix string) (micros int64, _ error) {
+	err := dbpool.NewRunner(db, d.Dialect, prefix).Row(ctx, db,
+		`SELECT {micros applied_at} FROM seambus_migrations WHERE set_name = $1 AND version = 1`, set).Scan(&micros)
+	return micros, err
+}

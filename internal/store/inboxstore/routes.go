@@ -13,6 +13,7 @@ import (
 	"github.com/seambus/seambus/internal/db/dialect"
 	"github.com/seambus/seambus/internal/events/header"
 	"github.com/seambus/seambus/internal/events/metadata"
+	"github.com/seambus/seambus/internal/swap"
 	"github.com/seambus/seambus/transport"
 )
 
@@ -37,13 +38,14 @@ func (r *Routes) Subscriptions(ctx context.Context) ([]transport.Subscription, e
 }
 
 // Brokers returns each subscription that has run on a bus, with the kind of its broker or "".
-func (r *Routes) Brokers(ctx context.Context) (map[transport.Subscription]string, error) {
-	kinds := make(map[transport.Subscription]string)
-	return kinds, r.run.Rows(ctx, r.db, func(rows *sql.Rows) error {
+func (r *Routes) Brokers(ctx context.Context) (map[transport.Subscription]swap.Broker, error) {
+	brokers := make(map[transport.Subscription]swap.Broker)
+	return brokers, r.run.Rows(ctx, r.db, func(rows *sql.Rows) error {
 		var sub transport.Subscription
 		var stored []byte
 		err := rows.Scan(&sub.Group, &sub.Topic, &stored)
-		kinds[sub] = decodeTypes(stored).Broker
+		types := decodeTypes(stored)
+		brokers[sub] = swap.Broker{Kind: types.Broker, ID: types.BrokerID}
 		return err
 	}, `SELECT grp, topic, types FROM seambus_retentions WHERE types IS NOT NULL`)
 }

@@ -73,14 +73,9 @@ ON CONFLICT (topic) DO UPDATE SET plan = excluded.plan`, topic, string(text))
 	return err
 }
 
-// defaultBroker is stored in the row of the empty topic.
-type defaultBroker struct {
-	Kind string `json:"broker"`
-}
-
-// Broker returns the kind of the broker of all topics without a plan, or "".
-func (r Routes) Broker(ctx context.Context) (string, error) {
-	var stored defaultBroker
+// Broker returns the broker of all topics without a plan. It is stored in the row of the empty topic.
+func (r Routes) Broker(ctx context.Context) (swap.Broker, error) {
+	var stored swap.Broker
 	err := r.SQL.Rows(ctx, r.In, func(rows *sql.Rows) error {
 		var text []byte
 		if err := rows.Scan(&text); err != nil {
@@ -88,12 +83,12 @@ func (r Routes) Broker(ctx context.Context) (string, error) {
 		}
 		return json.Unmarshal(text, &stored)
 	}, `SELECT plan FROM seambus_outbox_routes WHERE topic = ''`)
-	return stored.Kind, err
+	return stored, err
 }
 
 // SetBroker stores the result of Broker.
-func (r Routes) SetBroker(ctx context.Context, kind string) error {
-	return r.set(ctx, "", defaultBroker{kind})
+func (r Routes) SetBroker(ctx context.Context, b swap.Broker) error {
+	return r.set(ctx, "", b)
 }
 
 // Published returns the topics of the published rows among the latest ones.

@@ -43,9 +43,9 @@ func must(t *testing.T, err error) {
 
 const sqlLink = "sql://log?partitions=2&poll=20ms&commit_interval=10ms"
 
-func fakeKafka(t *testing.T) string {
+func fakeKafka(t *testing.T, opts ...kfake.Opt) string {
 	t.Helper()
-	cluster, err := kfake.NewCluster(kfake.NumBrokers(1))
+	cluster, err := kfake.NewCluster(append(opts, kfake.NumBrokers(1))...)
 	must(t, err)
 	t.Cleanup(cluster.Close)
 	return "kafka://" + cluster.ListenAddrs()[0] + "?create.partitions=2"

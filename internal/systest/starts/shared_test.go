@@ -50,7 +50,7 @@ func TestCopyOfTheDatabaseIsRefusedAfterASessionTimeout(t *testing.T) {
 	preview.transport += "&lease=100ms"
 	preview.wantRefusal("give a copy of the service, such as a preview, its own broker or prefix", "", "worker")
 	preview.transport = sqlLink + "&prefix=preview_"
-	preview.serve("pasta", "", "worker")
+	preview.serve("pasta", "topics: {orders: {transport: sql, force: true}}", "worker") // these tables are another broker
 	shop.want("worker")
 }
 

@@ -32,6 +32,7 @@ func (w *rollout) awaits(err error) (pause time.Duration, waits bool) {
 		for _, topic := range replaced.Topics {
 			w.failing.Store(topic, topicFailure{at: time.Now(), err: replaced})
 		}
+		w.count.paused.Store(false) // an earlier outage would hide this reason in the health check
 		w.pause = replacedPause
 		return w.pause, true
 	case refused && other.Rollout:

@@ -27,7 +27,7 @@ type sender struct {
 // it sends a single row from time to time as a probe.
 func (s *sender) publishReady(ctx context.Context) {
 	now := time.Now()
-	if s.killed != nil || s.leases.from.Broken() || !now.Before(s.leases.until) || now.Before(s.breaker.until) {
+	if s.killed != nil || s.leases.from.Broken() || !now.Before(s.leases.until) || now.Before(s.breaker.until) || s.leases.brokerUnchecked() {
 		return
 	}
 	// The relay leaves when no call runs, and slow probes would always overlap.
