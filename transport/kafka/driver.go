@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"slices"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -89,7 +90,7 @@ func (s *Settings) Check() error {
 }
 
 // Open connects, for at most ten seconds. It returns an error if a topic that the program publishes to is missing
-// or not writable, dead-letter topics included.
+// or not writable, dead-letter topics included, or if it needs the partitioner setting.
 func (s *Settings) Open(ctx context.Context, needs transport.Needs) (transport.Transport, error) {
 	if err := s.Check(); err != nil {
 		return nil, fmt.Errorf("kafka: %w", err)
@@ -112,7 +113,16 @@ func (s *Settings) Open(ctx context.Context, needs transport.Needs) (transport.T
 	if s.SASL != nil {
 		cfg.sasl = s.login(needs.Reload)
 	}
-	return connect(ctx, cfg)
+	t, err := connect(ctx, cfg)
+	if err != nil {
+		return nil, err
+	}
+	if !needs.ReadOnly {
+		if err := t.checkPartitioners(ctx, slices.Concat(needs.Publishes, s.RequiredTopics)); err != nil {
+			return nil, errors.Join(fmt.Errorf("kafka: %w", err), t.Close())
+		}
+	}
+	return t, nil
 }
 
 // config returns the configuration of a transport with these settings and options, without TLS and

@@ -17,8 +17,8 @@ import (
 var _ transport.Examiner = (*Settings)(nil)
 
 // Examine checks that the topics and groups of needs exist, that this user may use them, and that
-// the topics accept the largest message. A missing topic that the transport would create is not an
-// error. It warns of each setting of a topic that can drop events. See [transport.Examiner].
+// the topics accept the largest message and fit the partitioner. A missing topic that the transport would
+// create is not an error. It warns of each setting of a topic that can drop events. See [transport.Examiner].
 func (s *Settings) Examine(ctx context.Context, needs transport.Needs) error {
 	settings := *s
 	settings.Create, settings.RequiredTopics = nil, nil
@@ -54,6 +54,13 @@ func (s *Settings) Examine(ctx context.Context, needs transport.Needs) error {
 			return t.checkRoom(ctx, name)
 		})
 	}
+	checks = append(checks, func() error {
+		topics := slices.Concat(needs.Publishes, s.RequiredTopics)
+		if needs.Recorded != nil {
+			topics = append(topics, needs.Recorded()...)
+		}
+		return t.checkPartitioners(ctx, topics)
+	})
 	errs := make([]error, len(checks))
 	var wg sync.WaitGroup
 	for i, check := range checks { // in parallel, because a topic counts as missing only after some time

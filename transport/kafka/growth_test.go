@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"hash/crc32"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -13,6 +14,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/seambus/seambus/internal/testkit/await"
+	"github.com/seambus/seambus/partition"
 	"github.com/seambus/seambus/transport"
 	"github.com/seambus/seambus/transport/kafka"
 )
@@ -166,7 +168,7 @@ func (c *cluster) openWith(t *testing.T, change func(*kafka.Settings)) transport
 	return tr
 }
 
-func TestDefaultPartitionerRefusesATopicWhoseKeysSaramaHasPlaced(t *testing.T) {
+func TestDefaultPartitionerRefusesATopicWhoseKeysAnotherClientHasPlaced(t *testing.T) {
 	t.Parallel()
 	c := newFake(t)
 	with := func(partitioner string) transport.Transport {
@@ -186,6 +188,8 @@ func TestDefaultPartitionerRefusesATopicWhoseKeysSaramaHasPlaced(t *testing.T) {
 		{"sarama", "sarama", 10, false},
 		{"sarama", "java", 10, false},
 		{"java", "", 10, false},
+		{"librdkafka", "", 10, true},
+		{"librdkafka", "librdkafka", 10, false},
 	} {
 		topic, earlier, later := c.mustTopic(t, 4), with(tc.earlier), with(tc.later)
 		for n := range tc.keys {
@@ -193,12 +197,25 @@ func TestDefaultPartitionerRefusesATopicWhoseKeysSaramaHasPlaced(t *testing.T) {
 		}
 		for range 2 {
 			err := later.Publisher().Publish(topic, keyed("order-0", "later"))
-			refused := errors.Is(err, transport.ErrTopicUnavailable) && strings.Contains(err.Error(), "partitioner: sarama")
+			refused := errors.Is(err, transport.ErrTopicUnavailable) && strings.Contains(err.Error(), "partitioner: "+tc.earlier)
 			if refused != tc.refused || !refused && err != nil {
 				t.Errorf("%+v: got %v", tc, err)
 			}
 		}
 	}
+}
+
+func TestDefaultPartitionerIsKeptIfSeveralClientsFitTheKeys(t *testing.T) {
+	t.Parallel()
+	c := newFake(t)
+	topic, earlier := c.mustTopic(t, 2), c.openWith(t, func(s *kafka.Settings) { s.Partitioner = "librdkafka" })
+	for n, keys := 0, 0; keys < 12; n++ {
+		if key := fmt.Sprint("order-", n); partition.Of(key, 2) == int(crc32.ChecksumIEEE([]byte(key))%2) {
+			publish(t, earlier, topic, keyed(key, "earlier"))
+			keys++
+		}
+	}
+	publish(t, c.open(t), topic, keyed("order-0", "later"))
 }
 
 // The CRC-32 of 123456789 is 0xCBF43926, which has the highest bit set.

@@ -3,13 +3,17 @@ package kafka
 import (
 	"context"
 	"errors"
+	"fmt"
 	"hash/crc32"
 	"hash/fnv"
+	"slices"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/seambus/seambus/internal/flow/outboxhistory"
+	"github.com/seambus/seambus/internal/flow/together"
 	"github.com/seambus/seambus/partition"
 )
 
@@ -59,11 +63,11 @@ func (p partitioner) ForTopic(name string) kgo.TopicPartitioner {
 	}).ForTopic(name)
 }
 
-// partitionerCheck has the result of checkPartitioner for one topic.
+// partitionerCheck caches which client has placed the keys of one topic.
 type partitionerCheck struct {
-	turn chan struct{} // a token guards the other fields
-	done bool
-	err  error
+	turn    chan struct{} // a token guards the other fields
+	sampled bool
+	client  string // empty if the default partitioner may be used
 }
 
 const (
@@ -75,11 +79,11 @@ const (
 	leastKeys = 10
 )
 
-var errPlacedBySarama = topicUnavailable(errors.New("the latest keys of the topic were placed by sarama, as watermill-kafka does, " +
-	"and the default would put them into other partitions: set partitioner: sarama, or partitioner: java to move the keys"))
+var errOtherPartitioner = errors.New("the default partitioner would move its keys to other partitions, and break their ordering")
 
-// checkPartitioner returns an error if the setting partitioner is missing, and the topic's records show
-// that its default is wrong. It reads them once, before the first publish.
+// checkPartitioner returns an error if the partitioner setting is missing, and the topic's records show
+// that its default is wrong. It reads them once. It never chooses a partitioner itself, because
+// replicas could sample different records and disagree.
 func (t *kafkaTransport) checkPartitioner(ctx context.Context, name string, info *topicInfo) error {
 	if t.cfg.Partitioner != "" || info.partitions < 2 || !info.allows(rightRead) {
 		return nil
@@ -91,25 +95,64 @@ func (t *kafkaTransport) checkPartitioner(ctx context.Context, name string, info
 	case <-ctx.Done():
 		return ctx.Err()
 	}
-	if c.done {
-		return c.err
+	if !c.sampled {
+		keys := t.latestKeys(ctx, name)
+		if err := ctx.Err(); err != nil {
+			return err
+		}
+		c.sampled, c.client = true, placedBy(keys, info.partitions)
 	}
-	keys := t.latestKeys(ctx, name)
-	if err := ctx.Err(); err != nil {
-		return err
+	// An outbox that has published beside librdkafka has used the default, so a refusal would only stop
+	// it. That does not hold for sarama, which the outbox may have used itself through watermill-kafka.
+	if c.client == likeLibrdkafka {
+		if before, err := outboxhistory.Published(ctx, t.cfg.ownTopic(name)); err != nil {
+			return topicUnavailable(fmt.Errorf("ask the outbox whether it has published topic %q: %w", name, err))
+		} else if before {
+			c.client = ""
+		}
 	}
-	fit := func(place kgo.PartitionerHasher) bool {
+	if c.client == "" {
+		return nil
+	}
+	return topicUnavailable(fmt.Errorf("the latest keys of topic %[1]q were placed by %[2]s: %[3]w: set partitioner: %[2]s, or partitioner: java to move the keys",
+		name, c.client, errOtherPartitioner))
+}
+
+// placedBy returns the only partitioner that fits all keys. It returns "" if that is the default, or if
+// none or several fit.
+func placedBy(keys map[string]int32, partitions int) string {
+	fitting := slices.DeleteFunc([]string{likeJava, likeSarama, likeLibrdkafka}, func(client string) bool {
+		place := (&Settings{Partitioner: client}).place()
 		for key, number := range keys {
-			if place([]byte(key), info.partitions) != int(number) {
-				return false
+			if place([]byte(key), partitions) != int(number) {
+				return true
 			}
 		}
-		return true
+		return false
+	})
+	if len(keys) < leastKeys || len(fitting) != 1 || fitting[0] == likeJava {
+		return ""
 	}
-	if c.done = true; len(keys) >= leastKeys && fit(placeLikeSarama) && !fit(placeLikeJava) {
-		c.err = errPlacedBySarama
+	return fitting[0]
+}
+
+// checkPartitioners runs checkPartitioner before anything is published. It skips the topics that it
+// cannot check, because Publish checks them again.
+func (t *kafkaTransport) checkPartitioners(ctx context.Context, topics []string) error {
+	if t.cfg.Partitioner != "" {
+		return nil
 	}
-	return c.err
+	return errors.Join(together.Each(slices.Compact(slices.Sorted(slices.Values(topics))), func(topic string) error {
+		name := t.cfg.names().Topic(topic)
+		info, err := t.topics.get(ctx, name)
+		if err == nil {
+			err = t.checkPartitioner(ctx, name, info)
+		}
+		if errors.Is(err, errOtherPartitioner) {
+			return err
+		}
+		return nil
+	})...)
 }
 
 // latestKeys returns the partition of some recent keys. After an error it returns those that it has read,

@@ -44,6 +44,11 @@ func (s *Leases) Plans(ctx context.Context) (map[string]swap.Plan, error) {
 	return Routes{SQL: s.bounded, In: s.db}.Plans(ctx)
 }
 
+// HasPublished reports whether the latest rows contain a published event of the topic.
+func (s *Leases) HasPublished(ctx context.Context, topic string) (bool, error) {
+	return Routes{SQL: s.bounded, In: s.db}.Used(ctx, topic, false)
+}
+
 // Has reports whether any row has an event of the topic.
 func (r Routes) Has(ctx context.Context, topic string) (bool, error) {
 	found, err := dbpool.Collect(ctx, r.SQL, r.In, dbpool.Column[int], inAllParts(`1`, ` AND topic = $1`, ``)+` LIMIT 1`, topic)
