@@ -5,14 +5,17 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
+
+	"github.com/seambus/seambus/internal/flow/roster"
 )
 
 // growth is the state of a publisher whose topic has got more partitions. Most keys then move, and their
-// new events could overtake earlier ones. So the publisher refuses records with a key until each group has
-// finished the earlier ones. Kafka does not keep the former number, so a new process cannot do this.
+// new events could overtake earlier ones. So the publisher refuses records with a key until the affected
+// groups have finished the earlier ones. Kafka does not keep the former number, so a new process cannot do this.
 type growth struct {
 	checks int
 	ends   kadm.ListedOffsets // of the records that the groups must finish
@@ -43,36 +46,106 @@ func (t *kafkaTransport) awaitGroups(ctx context.Context, name string, info *top
 		}
 		g.ends = ends
 	}
-	finished, err := t.finishedGroups(ctx, name, g.ends)
-	if err != nil {
+	groups, err := t.progressOfGroups(ctx, name, info, g.ends)
+	switch {
+	case err != nil:
 		wait(err)
 		return
-	}
-	if finished == 0 {
+	case len(groups.behind) > 0:
+		wait(fmt.Errorf("waiting for %s: let each group catch up, or delete it; a restart of this process also ends the wait", nameGroups(groups.behind)))
+		return
+	case len(groups.inactive) > 0:
+		t.board.Disordered(t.cfg.ownTopic(name), "", fmt.Errorf("%s without waiting for %s, which had no members and no commits from Seambus; "+
+			"if such a group resumes, it may read the events of a key out of order", grew, nameGroups(groups.inactive)))
+	case groups.seen == 0:
 		t.board.Disordered(t.cfg.ownTopic(name), "", fmt.Errorf("%s, and this publisher sees none of its groups, "+
 			"so events of one key may overtake each other; see seambus deadletter list --stale", grew))
 	}
 	info.partitions, info.growth = n, growth{}
 }
 
-// finishedGroups counts the groups of a topic, and returns an error if one has not reached ends.
-func (t *kafkaTransport) finishedGroups(ctx context.Context, topic string, ends kadm.ListedOffsets) (int, error) {
+func nameGroups(names []string) string {
+	const shown = 10
+	switch {
+	case len(names) == 1:
+		return fmt.Sprintf("group %q", names[0])
+	case len(names) > shown:
+		return fmt.Sprintf("groups %q and %d more", names[:shown], len(names)-shown)
+	}
+	return fmt.Sprintf("groups %q", names)
+}
+
+// groupProgress classifies the groups of a topic that has grown.
+type groupProgress struct {
+	seen     int
+	behind   []string // they have yet to read earlier records
+	inactive []string // behind too, but nothing indicates that they will run again
+}
+
+// progressOfGroups compares the groups of a topic with ends.
+//
+// A Seambus group counts even while it is stopped, and reads a partition without a commit from its
+// start. Another client's group counts only while it has members, because a console consumer leaves its
+// commits behind. It counts only where it has committed, because most clients begin at the end.
+func (t *kafkaTransport) progressOfGroups(ctx context.Context, topic string, info *topicInfo, ends kadm.ListedOffsets) (p groupProgress, _ error) {
 	groups, err := groupsOf(ctx, kadm.NewClient(t.client), topic)
 	if err != nil {
-		return 0, err
+		return p, err
 	}
+	starts, err := listed(kadm.NewClient(t.client).ListStartOffsets(ctx, topic))
+	if err != nil {
+		return p, err
+	}
+	p.seen = len(groups)
 	for _, group := range groups {
-		from, _, err := t.uncommitted(ctx, topic, group)
+		commits, err := t.committed(ctx, topic, group)
 		if err != nil {
-			return 0, err
+			return p, err
 		}
-		for number, next := range from {
-			if next.EpochOffset().Offset < ends[topic][number].Offset {
-				return 0, fmt.Errorf("group %q is behind; let it catch up, or delete it. A restart of this process ends the wait too", group)
+		behind, behindCommit, stamped := compareCommits(commits, starts[topic], ends[topic])
+		if !behind {
+			continue
+		}
+		own, members := stamped || info.id == noID, 0 // commits have no stamp before Kafka 2.8
+		if !own {
+			if own, members, err = t.describeReaders(ctx, topic, group); err != nil {
+				return p, err
 			}
 		}
+		switch {
+		case own, behindCommit && members > 0:
+			p.behind = append(p.behind, group)
+		case behindCommit:
+			p.inactive = append(p.inactive, group)
+		}
 	}
-	return len(groups), nil
+	return p, nil
+}
+
+// compareCommits reports whether a group has not reached the end of some partition, whether it has a
+// commit in such a partition, and whether Seambus has made one of its commits.
+func compareCommits(commits map[int32]kadm.OffsetResponse, starts, ends map[int32]kadm.ListedOffset) (behind, behindCommit, stamped bool) {
+	for number, end := range ends {
+		commit, ok := commits[number]
+		stamped = stamped || strings.HasPrefix(commit.Metadata, stampWord)
+		if max(starts[number].Offset, commit.At) < end.Offset {
+			behind, behindCommit = true, behindCommit || ok && commit.At >= 0
+		}
+	}
+	return behind, behindCommit, stamped
+}
+
+// describeReaders counts the members of a group that read a topic. labeled is true if one belongs to
+// a bus with an inbox, which may not have committed yet.
+func (t *kafkaTransport) describeReaders(ctx context.Context, topic, group string) (labeled bool, members int, _ error) {
+	described, err := t.describeMembers(ctx, group)
+	if err != nil {
+		return false, 0, err
+	}
+	if members, err = t.countReaders(ctx, topic, described); members == 0 || err != nil {
+		return false, 0, err
+	}
+	return slices.ContainsFunc(described.Members, func(m kadm.DescribedGroupMember) bool { return roster.HasLabel(m.ClientID) }), members, nil
 }
 
 // groupsOf returns the groups that have a commit or a member for a topic, and that this user may describe.

@@ -2,6 +2,7 @@ package kafka_test
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"hash/crc32"
@@ -11,8 +12,10 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kfake"
+	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/seambus/seambus/internal/flow/roster"
 	"github.com/seambus/seambus/internal/testkit/await"
 	"github.com/seambus/seambus/partition"
 	"github.com/seambus/seambus/transport"
@@ -23,6 +26,26 @@ func (c *cluster) addPartition(t *testing.T, topic string) {
 	t.Helper()
 	if resp, err := c.admin.CreatePartitions(t.Context(), 1, topic); err != nil || resp.Error() != nil {
 		t.Fatal(err, resp)
+	}
+}
+
+// ownStamp marks a commit as one of Seambus.
+const ownStamp = "seambus another-cluster 00"
+
+// commitEnds commits the end of each partition for a group without members.
+func (c *cluster) commitEnds(t *testing.T, group, topic, metadata string) {
+	t.Helper()
+	ends, err := c.admin.ListEndOffsets(t.Context(), topic)
+	if err == nil {
+		offsets := ends.Offsets()
+		for number, o := range offsets[topic] {
+			o.Metadata = metadata
+			offsets[topic][number] = o
+		}
+		err = c.admin.CommitAllOffsets(t.Context(), group, offsets)
+	}
+	if err != nil {
+		t.Fatal(err)
 	}
 }
 
@@ -40,13 +63,7 @@ func TestKeysMoveToAddedPartitionsOnlyAfterEachGroupHasFinished(t *testing.T) {
 	c := newFake(t)
 	topic, other, tr := c.mustTopic(t, 1), c.mustTopic(t, 1), c.watchful(t)
 	finish := func(group string) {
-		ends, err := c.admin.ListEndOffsets(t.Context(), topic)
-		if err == nil {
-			err = c.admin.CommitAllOffsets(t.Context(), group, ends.Offsets())
-		}
-		if err != nil {
-			t.Fatal(err)
-		}
+		c.commitEnds(t, group, topic, ownStamp)
 	}
 	publish(t, tr, other, keyed("a", "a1"))
 	c.commit(t, "audit", 0, other) // it is behind, but on another topic
@@ -56,8 +73,9 @@ func TestKeysMoveToAddedPartitionsOnlyAfterEachGroupHasFinished(t *testing.T) {
 		moving := kafka.KeyOn(partitions-1, partitions)
 		publish(t, tr, topic, keyed(moving, "before"))
 		c.addPartition(t, topic)
-		for _, group := range []string{"billing", "mail"} {
-			awaitRefusal(t, tr, topic, fmt.Sprintf("group %q is behind", group))
+		for _, step := range [][2]string{{"billing", `groups ["billing" "mail"]`}, {"mail", `group "mail"`}} {
+			group := step[0]
+			awaitRefusal(t, tr, topic, "waiting for "+step[1])
 			publish(t, tr, other, keyed(moving, "other topic"))
 			publish(t, tr, topic, keyed("", "no key"))
 			finish(group)
@@ -75,7 +93,7 @@ func TestGroupsOfOtherTopicsCostTheWaitForAddedPartitionsNoRequests(t *testing.T
 	for n := range others {
 		c.commit(t, fmt.Sprint("audit", n), 0, other)
 	}
-	c.commit(t, "billing", 0, topic)
+	c.commitEnds(t, "billing", topic, ownStamp)
 	var checks, requests atomic.Int64
 	c.fake.Control(func(r kmsg.Request) (kmsg.Response, error, bool) {
 		switch r.(type) {
@@ -88,10 +106,41 @@ func TestGroupsOfOtherTopicsCostTheWaitForAddedPartitionsNoRequests(t *testing.T
 	})
 	publish(t, tr, topic, keyed("a", "a1"))
 	c.addPartition(t, topic)
-	awaitRefusal(t, tr, topic, `group "billing" is behind`)
+	awaitRefusal(t, tr, topic, `waiting for group "billing"`)
 	if n, of := requests.Load(), checks.Load(); n > 3*of {
 		t.Errorf("%d requests for groups in %d checks, want at most 3 in each", n, of)
 	}
+}
+
+func TestForgottenGroupOfAnotherClientDoesNotStopKeysAfterAddedPartitions(t *testing.T) {
+	t.Parallel()
+	c := newFake(t)
+	topic, tr := c.mustTopic(t, 1), c.watchful(t)
+	c.commitEnds(t, "console-consumer-41", topic, "")
+	publish(t, tr, topic, keyed("a", "a1"))
+	c.addPartition(t, topic)
+	awaitIncident(t, tr, transport.Disorder, `without waiting for group "console-consumer-41"`)
+	await.Success(t, "the keys go on", func() error { return tr.Publisher().Publish(topic, keyed("a", "a2")) })
+}
+
+func TestLiveGroupsAreAwaitedOnlyWhereTheyReadEarlierRecords(t *testing.T) {
+	t.Parallel()
+	c := newFake(t)
+	topic, tr := c.mustTopic(t, 1), c.watchful(t)
+	c.commitEnds(t, "slow", topic, "")
+	publish(t, tr, topic, keyed("a", "a1"))
+	for group, clientID := range map[string]string{"slow": "java", "from-the-end": "java", "new-bus": "seambus" + roster.Label("db", "shop")} {
+		var joined atomic.Bool
+		member, err := kgo.NewClient(kgo.SeedBrokers(c.brokers...), kgo.ClientID(clientID), kgo.ConsumerGroup(group), kgo.ConsumeTopics(topic), kgo.DisableAutoCommit(),
+			kgo.OnPartitionsAssigned(func(context.Context, *kgo.Client, map[string][]int32) { joined.Store(true) }))
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer member.Close()
+		await.That(t, group+" has joined", joined.Load)
+	}
+	c.addPartition(t, topic)
+	awaitRefusal(t, tr, topic, `waiting for groups ["new-bus" "slow"]`)
 }
 
 // A user who may describe the cluster gets the names of all groups, but not their commits.

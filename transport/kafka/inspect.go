@@ -72,17 +72,24 @@ func (t *kafkaTransport) ages(ctx context.Context, topic string, next map[int32]
 	return brokers.KafkaAges(firsts)
 }
 
-func (t *kafkaTransport) countMembers(ctx context.Context, topic, group string) (n int, err error) {
+func (t *kafkaTransport) countMembers(ctx context.Context, topic, group string) (int, error) {
 	described, err := t.describeMembers(ctx, group)
+	if err != nil {
+		return 0, err
+	}
+	return t.countReaders(ctx, topic, described)
+}
+
+func (t *kafkaTransport) countReaders(ctx context.Context, topic string, described kadm.DescribedGroup) (n int, _ error) {
 	for _, m := range described.Members {
 		if joined, ok := m.Join.AsConsumer(); described.State != stable || !ok || slices.Contains(joined.Topics, topic) {
 			n++
 		}
 	}
 	if errors.Is(described.Err, kerr.GroupIDNotFound) {
-		return t.countNewMembers(ctx, topic, group)
+		return t.countNewMembers(ctx, topic, described.Group)
 	}
-	return n, err
+	return n, nil
 }
 
 // countNewMembers is countMembers for a group with the protocol of Kafka 4, which DescribeGroups does not find.

@@ -49,6 +49,9 @@ func Label(inboxID, service string) string {
 	return fmt.Sprintf("%s%x%x", prefix, inbox[:4], name[:2])
 }
 
+// HasLabel reports whether a member's name contains a label.
+func HasLabel(member string) bool { return label.MatchString(member) }
+
 // Match is the result of [Compare]. A higher value takes precedence.
 type Match int
 
