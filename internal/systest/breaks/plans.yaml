@@ -1,5 +1,5 @@
 - promise: PostgreSQL does not plan the log's read at each call.
-  file: transport/sqllog/sharedread.go
+  file: transport/sqllog/read.go
   old: 'THEN 2000000 END'
   new: 'THEN 1 END'
   package: transport/sqllog
