@@ -33,6 +33,9 @@ func TestOwnHeadersReachAHandlerOfAllTypes(t *testing.T) {
 						changed = append(changed, name)
 					}
 				}
+				if e.OptionalFields == "" {
+					changed = append(changed, "seambus_optional")
+				}
 				var call int
 				err := s.pool.QueryRow(ctx, `INSERT INTO calls (changed) VALUES ($1) RETURNING n`, strings.Join(changed, " ")).Scan(&call)
 				switch {
