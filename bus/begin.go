@@ -94,7 +94,6 @@ func (b *beginner) readPast(ctx context.Context) (err error) {
 		return fmt.Errorf("read the group's beginning from seambus_retentions: %w", explainRetentions(err))
 	}
 	b.read, b.first = true, !b.past.Ran
-	b.Changeover.Merge(b.past.Encrypted)
 	return nil
 }
 

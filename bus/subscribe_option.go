@@ -277,8 +277,8 @@ func WithDecoder(d event.Decoder) SubscribeOption {
 	return subscribeOption{"bus.WithDecoder", d, func(s *subscription) { s.Decoder = d }}
 }
 
-// WithIgnoreUnknown acknowledges events whose type the topic does not list. By default such an
-// event is a contract break and becomes a dead letter.
+// WithIgnoreUnknown acknowledges events whose type the topic does not list, and tombstones, which
+// have neither a type nor a payload. By default such an event is a contract break and becomes a dead letter.
 func WithIgnoreUnknown() SubscribeOption {
 	return subscribeOption{"bus.WithIgnoreUnknown", true, func(s *subscription) { s.IgnoreUnknown = true }}
 }

@@ -161,7 +161,7 @@ func (b *execution) openFeeds(ctx context.Context, members []*member) (feeds *wa
 				"put the inbox on a database server, or pass bus.WithOneMachine if they do share it", ErrConfig, m.Topic.Name())
 		}
 		feed, err := feeds.Add(ctx, watch.Topic{
-			Topic: m.Topic, Group: m.Group, Decoder: m.Decoder, Keys: m.Keys(), Changeover: m.Changeover, Watchers: m.watchers, Missed: m.missed,
+			Topic: m.Topic, Group: m.Group, Decoder: m.EnvelopeReader(), Keys: m.Keys(), Watchers: m.watchers, Missed: m.missed,
 			IgnoreUnknown: m.IgnoreUnknown, Resumed: m.watched.Swap(true), Monitor: m.Monitor(), Limit: consume.DefaultTimeout + dispatch.CloseGrace,
 			Tracer: consume.NewTracer(b.config.tracer, b.transportOf(m.subscription).Capabilities().Name, b.config.baggage),
 		})

@@ -10,7 +10,7 @@ import (
 // Encryption configures the encrypted payloads of one topic; see [event.Topic.WithEncryption].
 type Encryption struct {
 	Keys        string `config:"keys,required" doc:"Directory with one file for each key. Producers also need the file current, with the name of the key for new events. It is read when a key is needed, so relays and commands work without it."`
-	AcceptPlain bool   `config:"accept_plain" doc:"Handle plain events of any time, because a producer of the topic does not encrypt. Default: a plain event is a dead letter if it was recorded more than 24 hours after the group got its first encrypted event."`
+	AcceptPlain bool   `config:"accept_plain" doc:"Do not report unencrypted events, because a producer of the topic is not meant to encrypt. Default: they are handled, and health and seambus status report their producer."`
 }
 
 // encrypted returns an option for each encrypted topic.

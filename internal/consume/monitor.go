@@ -35,11 +35,13 @@ type Member struct {
 	// Watchers is set if the latest event has not reached a watcher, because of a panic or its payload, or
 	// if the watchers may have missed events and the program was not notified.
 	Watchers *Trouble `json:"watchers,omitempty"`
+	// Unencrypted lists the producers that have recently sent unencrypted events on an encrypted topic.
+	Unencrypted []string `json:"unencrypted,omitempty"`
 }
 
 // Healthy reports whether m has nothing to tell but its settings.
 func (m *Member) Healthy() bool {
-	return m.Calls.Slow == 0 && m.Outage == nil && m.Watchers == nil
+	return m.Calls.Slow == 0 && m.Outage == nil && m.Watchers == nil && len(m.Unencrypted) == 0
 }
 
 // Trouble is a series of failures.
@@ -111,8 +113,9 @@ type Reporter struct {
 // Monitor follows the calls and failures of one subscription in one process. A quick call that succeeds
 // takes no lock. It is safe for concurrent use.
 type Monitor struct {
-	Running  Running
-	Retrying Retrying
+	Running     Running
+	Retrying    Retrying
+	Unencrypted Unencrypted
 
 	changed chan struct{}
 
@@ -231,6 +234,7 @@ func (m *Monitor) Erased(e Example) {
 func (m *Monitor) Snapshot(member Member, outageSince time.Time, singles bool) Snapshot {
 	s := Snapshot{Member: member}
 	s.Member.Host, s.Member.Calls = node(), m.Running.Calls()
+	s.Member.Unencrypted = m.Unencrypted.Sources()
 	s.Failing, s.More = m.Retrying.events(singles, m.Running.has)
 	m.mu.Lock()
 	defer m.mu.Unlock()

@@ -2,76 +2,76 @@ package consume
 
 import (
 	"cmp"
-	"context"
 	"fmt"
-	"log/slog"
+	"maps"
+	"slices"
+	"strings"
 	"sync"
 	"time"
 
 	"github.com/seambus/seambus/event"
-	"github.com/seambus/seambus/transport"
 )
 
-// changeoverTime is how long producers may still record plain events after a group has got its first
-// encrypted one. The replicas and services that publish a topic do not all change at once.
-const changeoverTime = 24 * time.Hour
+const (
+	// unencryptedShown is how long a producer is reported after its latest unencrypted event. An
+	// encrypted event does not end the report, because another replica may still lack the keys.
+	unencryptedShown = time.Hour
+	// maxUnencrypted limits the producers in a report.
+	maxUnencrypted = 5
+)
 
-// Changeover decides which plain events a subscription of an encrypted topic accepts. It judges an
-// event by its own time, so an earlier one also passes after a backlog, a redrive or a repair. Its zero
-// value is ready, and safe for concurrent use.
-type Changeover struct {
-	mu     sync.Mutex
-	began  int64 // when the group got its first encrypted event, in microseconds since 1970, or zero
-	logged bool
-}
+// UnencryptedRemedy tells an operator what to do about a producer that does not encrypt.
+const UnencryptedRemedy = "Add the topic under encryption in the producer's config file, or set accept_plain in the consumer's. " +
+	"Events recorded or scheduled before encryption was enabled are reported too, and need no action."
 
-// RefusesPlain reports whether a topic with these keys needs a Changeover; see [event.AcceptPlain].
-func RefusesPlain(keys event.Keys) bool {
+// ExpectsEncryption reports whether a subscription with these keys reports unencrypted events; see
+// [event.AcceptPlain].
+func ExpectsEncryption(keys event.Keys) bool {
 	_, accepts := keys.(interface{ AcceptsPlain() })
 	return keys != nil && !accepts
 }
 
-// Encrypted notes that a producer has encrypted an event. The time of that event does not count,
-// because a wrong clock would make earlier plain events dead letters.
-func (c *Changeover) Encrypted() { c.Merge(time.Now().UnixMicro()) }
-
-// Merge returns the earlier of the known beginning and another one, and keeps it. Zero means none.
-// A nil Changeover returns zero, so a group that accepts plain events forgets the beginning.
-func (c *Changeover) Merge(began int64) int64 {
-	if c == nil {
-		return 0
-	}
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if c.began == 0 || began != 0 && began < c.began {
-		c.began = began
-	}
-	return c.began
+// Unencrypted tracks the producers that send unencrypted events on an encrypted topic. Its zero
+// value is ready, and it is safe for concurrent use.
+type Unencrypted struct {
+	mu   sync.Mutex
+	last map[string]time.Time // by source
 }
 
-// Plain returns a contract break if a plain event was recorded after the changeover. It logs the first
-// plain event that it accepts. parked is true if the event comes from the inbox.
-func (c *Changeover) Plain(ctx context.Context, log *slog.Logger, env *event.Envelope, parked bool) error {
-	recorded := env.Time
-	if recorded.IsZero() && !parked { // a parked event without a time may have any age
-		recorded = time.Now()
-		if d, ok := transport.FromContext(ctx); ok {
-			recorded = cmp.Or(d.Published, recorded)
-		}
+// Add records an unencrypted event, and reports whether its source is new in the report.
+func (u *Unencrypted) Add(source string) (added bool) {
+	source = cmp.Or(fmt.Sprintf("%.80s", source), "unknown")
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	u.expire()
+	_, known := u.last[source]
+	if !known && len(u.last) == maxUnencrypted {
+		return false
 	}
-	c.mu.Lock()
-	began := time.UnixMicro(c.began).UTC()
-	late := c.began != 0 && recorded.After(began.Add(changeoverTime))
-	first := !late && !c.logged
-	c.logged = c.logged || first
-	c.mu.Unlock()
-	if late {
-		return event.Contract(event.Disclose(fmt.Errorf("the event is plain, but the topic's producers encrypt since %s: let its producer encrypt too, unless it was scheduled before; "+
-			"to handle it, set accept_plain under encryption (event.AcceptPlain), and redrive it", began.Format(time.DateOnly))))
+	if u.last == nil {
+		u.last = make(map[string]time.Time)
 	}
-	if first {
-		log.WarnContext(ctx, "plain event on an encrypted topic", "source", env.Source, "event_id", env.ID, "recorded", env.Time,
-			"remedy", "let all producers encrypt within 24 hours of the first one; later plain events are refused")
+	u.last[source] = time.Now()
+	return !known
+}
+
+func (u *Unencrypted) expire() {
+	maps.DeleteFunc(u.last, func(_ string, last time.Time) bool { return time.Since(last) > unencryptedShown })
+}
+
+// Sources returns the reported producers in alphabetical order.
+func (u *Unencrypted) Sources() []string {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	u.expire()
+	return slices.Sorted(maps.Keys(u.last))
+}
+
+// Err returns an error while a producer is reported.
+func (u *Unencrypted) Err() error {
+	sources := u.Sources()
+	if len(sources) == 0 {
+		return nil
 	}
-	return nil
+	return fmt.Errorf("unencrypted events arrived in the last hour from %s. %s", strings.Join(sources, ", "), UnencryptedRemedy)
 }

@@ -50,8 +50,6 @@ type Topic struct {
 	// Monitor is that of the group. It follows the watchers too, and finds them overdue after Limit.
 	Monitor *consume.Monitor
 	Limit   time.Duration
-	// Changeover is that of the group.
-	Changeover *consume.Changeover
 	// IgnoreUnknown is true if an event of a type that the topic does not list is not a missed one.
 	IgnoreUnknown bool
 	// Resumed is true if the watchers have run before, in a bus of which this one is a clone.

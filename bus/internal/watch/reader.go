@@ -14,7 +14,6 @@ import (
 	"github.com/seambus/seambus/internal/consume"
 	"github.com/seambus/seambus/internal/flow/clock"
 	"github.com/seambus/seambus/internal/flow/quiet"
-	"github.com/seambus/seambus/internal/private"
 	"github.com/seambus/seambus/internal/safetext/errtext"
 	"github.com/seambus/seambus/internal/store/watchstore"
 	"github.com/seambus/seambus/transport"
@@ -170,13 +169,13 @@ func (f *Feed) note(env *event.Envelope, err error) {
 func (f *Feed) deliver(ctx context.Context, c watchstore.Copy) (done bool) {
 	msg := &message.Message{UUID: c.UUID, Metadata: c.Metadata, Payload: c.Payload}
 	msg.SetContext(transport.WithDelivery(ctx, &transport.Delivery{Topic: f.Name(), Group: f.Group, Key: c.Key, Partition: -1, Deliveries: 1, Published: c.Published}))
-	event.Attach(msg, private.Of(f.Topic.Topic).Decoder(f.Topic.Topic, f.Decoder))
+	event.Attach(msg, f.Decoder)
 	named := &event.Envelope{Source: c.Event.Source, ID: c.Event.ID, Type: c.Event.Type, PartitionKey: c.Event.Key}
 	defer f.begin(named).Returned()
 	var env *event.Envelope
 	var e event.Event
 	err := recovered(func() (err error) {
-		if env, err = event.Of(msg); err == nil && f.needs(env) {
+		if env, err = event.Of(msg); err == nil && f.needs(msg, env) {
 			e, err = f.open(msg.Context(), env)
 		}
 		return err
@@ -225,9 +224,9 @@ func (f *Feed) waitsForOutage(ctx context.Context, err error, env *event.Envelop
 
 // needs reports whether env must be decoded. A type that the topic does not list fails then, as for a
 // handler: it may be what a newer release publishes in place of a watched one.
-func (f *Feed) needs(env *event.Envelope) bool {
+func (f *Feed) needs(msg *message.Message, env *event.Envelope) bool {
 	if _, known := f.GoType(env.Type); !known {
-		return !f.IgnoreUnknown || env.Type == ""
+		return !f.IgnoreUnknown || env.Type == "" && !consume.IsTombstone(msg, env)
 	}
 	return slices.ContainsFunc(f.Watchers, func(w Watcher) bool { return w.Wants(env.Type) })
 }
@@ -235,17 +234,11 @@ func (f *Feed) needs(env *event.Envelope) bool {
 // Wants reports whether w gets the events with this wire name.
 func (w Watcher) Wants(wire string) bool { return w.Type == "" || w.Type == wire }
 
-func (f *Feed) open(ctx context.Context, env *event.Envelope) (_ event.Event, err error) {
-	if env.Encrypted() {
-		if env, err = env.Decrypt(ctx, f.Keys); err != nil {
-			// Watchers do not wait for a key. The error cannot quote a payload.
-			return nil, event.Permanent(event.Disclose(err))
-		}
-		f.Changeover.Encrypted()
-	} else if consume.RefusesPlain(f.Keys) {
-		if err := f.Changeover.Plain(ctx, f.log, env, false); err != nil {
-			return nil, err
-		}
+func (f *Feed) open(ctx context.Context, env *event.Envelope) (event.Event, error) {
+	env, err := env.Decrypt(ctx, f.Keys)
+	if err != nil {
+		// Watchers do not wait for a key. The error cannot quote a payload.
+		return nil, event.Permanent(event.Disclose(err))
 	}
 	return f.Decode(env)
 }

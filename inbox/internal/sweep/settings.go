@@ -78,7 +78,7 @@ func (s *Sweeper) confirmTypes(ctx context.Context, patience time.Duration) erro
 	defer cancel()
 	for key, value := range s.cfg.Served.types.Range {
 		sub, t := key.(inboxstore.Subscription), value.(consume.Types)
-		if !t.Ignores() && t.Ask == nil && t.Changeover == nil {
+		if !t.Ignores() && t.Ask == nil {
 			continue
 		}
 		t = t.Measured(asking)

@@ -32,6 +32,7 @@ var (
 		"divided":     "shares its events with another service",
 		"unfed":       "cut off from its producer",
 		"connections": "too many connections",
+		"unencrypted": "receives unencrypted events",
 		"leftover":    "left on another broker",
 	}
 	answers = map[fate.State]string{

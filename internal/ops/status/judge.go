@@ -148,6 +148,7 @@ func judgeGroup(f *Facts, sub transport.Subscription, now time.Time) *Group {
 	g.judgeTransaction(broker.GroupState)
 	g.judgeCopies(broker.Copies)
 	g.judgeSilent(failing.Silent)
+	g.judgeEncryption()
 	// This is only a warning, because the user of a healthy service may lack the right for the search.
 	if broker.MissingErr != nil && broker.Err == nil {
 		g.note(Warning, "unchecked", "It was not checked whether its topic, queue and binding exist: "+errtext.Clean(broker.MissingErr))

@@ -71,7 +71,7 @@
 - promise: Ignored events count as the progress for which a deadline waits.
   file: bus/internal/dispatch/deliver.go
   old: 'c.Delivered != nil && envErr == nil'
-  new: 'c.Delivered != nil && envErr == nil && !c.ignores(env)'
+  new: 'c.Delivered != nil && envErr == nil && !c.ignores(msg, env)'
   package: saga
   test: TestDeadlineRunsOnATopicThatIsBusyWithIgnoredEvents
 

@@ -42,8 +42,8 @@
 
 - promise: An event that the group ignores is acknowledged with the outcome ignored.
   file: bus/internal/dispatch/deliver.go
-  old: envErr == nil && c.ignores(env) {
-  new: false && envErr == nil && c.ignores(env) {
+  old: envErr == nil && c.ignores(msg, env) {
+  new: false && envErr == nil && c.ignores(msg, env) {
   package: bus
   test: TestNothingIsAcknowledgedWithoutAReason
 
