@@ -71,25 +71,28 @@ func (r itemRecord) findDropped(ctx context.Context, g *inboxstore.GroupReader, 
 		if f.Reuse == nil {
 			continue
 		}
-		if err := row.addMessage(ctx, f.Reuse); err != nil {
+		if err := row.addMessage(ctx, g, f, id.Source); err != nil {
 			return err
 		}
-		if fate.Of(f).Open {
-			r.dropped = f
+		if f.Reuse.DerivedRecord != "" || !fate.Of(f).Open { // a derived ID is an item of its own
+			continue
+		}
+		if r.dropped = f; f.Reuse.DerivedID != "" {
+			r.derived = append(r.derived, Item{ID: f.Reuse.DerivedID, Key: f.Event.Key})
 		}
 	}
 	return nil
 }
 
-// addMessage adds the row's message to facts, unless the row has no content any more.
-func (r *outboxRow) addMessage(ctx context.Context, facts *fate.Reuse) error {
+// addMessage adds the row's message to f, unless the row has no content any more.
+func (r *outboxRow) addMessage(ctx context.Context, g *inboxstore.GroupReader, f *fate.Facts, source string) error {
 	op, err := outbox.NewOperator(r.box.DB, outbox.WithTablePrefix(r.box.Prefix))
 	if err != nil {
 		return err
 	}
 	msgs, err := op.Messages(ctx, r.seq)
-	if msg := msgs[r.seq]; msg != nil {
-		inboxstore.AddMessage(facts, msg)
+	if msg := msgs[r.seq]; msg != nil && err == nil {
+		return g.AddMessage(ctx, f.Reuse, &f.Event, source, msg)
 	}
 	return err
 }

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/seambus/seambus/erase"
+	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/internal/db/dbpool"
 	"github.com/seambus/seambus/internal/db/dialect"
 	"github.com/seambus/seambus/internal/testkit/dialecttest"
@@ -74,4 +75,47 @@ func TestAnEventWhoseIDAGroupHasAppliedForAnotherKeyIsKept(t *testing.T) {
 	s.did(s.billing.Exec(`UPDATE seambus_inbox SET partition_key = 'b' WHERE event_id = 'a2'`))
 	s.erase(erase.Order{Keys: []string{"a"}}, "a1", "a2")
 	s.erase(erase.Order{Keys: []string{"a"}, Unhandled: true}, "a1 a2", "")
+}
+
+// takeID returns a scene whose group has handled an event of key z with the ID a1.
+func takeID(t *testing.T, d dialecttest.Database) (s *scene, stop func()) {
+	s = newScene(t, d)
+	s.start(s.box.Run)
+	stop = s.consume("billing")
+	other := event.Envelope{ID: "a1", Source: "shop", Type: "moved", PartitionKey: "z", Data: []byte(`{"Name":"z1"}`)}
+	s.must(s.log.Publisher().Publish("customers", other.Message()))
+	s.awaitHandled("billing", "z1")
+	return s, stop
+}
+
+func TestADeadLetterWithADerivedIDIsErased(t *testing.T) {
+	t.Parallel()
+	for name, order := range map[string]erase.Order{"by ID": {IDs: []string{"a1"}}, "by key": {Keys: []string{"a"}}} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			dialecttest.Each(t, func(t *testing.T, d dialecttest.Database) {
+				s, _ := takeID(t, d)
+				s.record("a1")
+				s.awaitRows(s.billing, `SELECT state FROM seambus_parked`, "dead")
+				s.awaitRows(s.shop, `SELECT event_id FROM seambus_outbox WHERE state = 3`, "a1")
+				unhandled := signed(order)
+				unhandled.Unhandled = true
+				s.did(erase.Events(t.Context(), s.services(), unhandled))
+				s.wantNothingIn(s.shop, s.billing)
+			})
+		})
+	}
+}
+
+func TestALateCopyOfAnErasedEventWithATakenIDLeavesNoDeadLetter(t *testing.T) {
+	t.Parallel()
+	s, stop := takeID(t, dialecttest.SQLite(t))
+	stop()
+	s.record("a1")
+	s.awaitRows(s.shop, `SELECT event_id FROM seambus_outbox WHERE state = 3`, "a1")
+	s.did(erase.Events(t.Context(), s.services(), signed(erase.Order{IDs: []string{"a1"}, Unhandled: true})))
+	s.consume("billing")
+	s.sendAgain("a1")
+	s.awaitHandled("billing", "z1")
+	s.wantNothingIn(s.billing)
 }

@@ -25,6 +25,10 @@
 // fails, panics or is interrupted leaves nothing. If two copies of an event are handled at the same
 // time, one waits for the other in the database, and is then acknowledged as a duplicate.
 //
+// An event with a known ID is not a duplicate if both its partition key and its content differ from those
+// of the first one. It becomes a dead letter whose ID has a suffix, and a redrive handles it under that ID.
+// A plain router needs middleware.DeadLetter for this; without it, the event is dropped with a warning.
+//
 // An event with a partition key and an aggregate version is stale if the group has handled a later
 // version of the key. The inbox acknowledges it without calling the handler, and keeps it until
 // an operator applies or discards it: see [Order]. Events with the same version are

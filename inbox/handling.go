@@ -29,6 +29,7 @@ type handling struct {
 	// brokerKey is the key by which the broker orders messages. A decoder may give the event
 	// another key.
 	brokerKey   string
+	fingerprint store.Fingerprint
 	tx          *sql.Tx
 	alone       *dbpool.Tx // of tx, if it has the context of this event and no other events
 	idle        int64      // seconds; see limitIdle
@@ -62,14 +63,16 @@ func (h *handling) identify() (err error) {
 	if err := checkSource(h.env.Source); err != nil {
 		return fmt.Errorf("inbox: handle %.80q: %w", h.env.ID, err)
 	}
-	if s := consume.From(h.ctx); s != nil && s.Parked.Sequence != 0 && s.Parked.ID == h.env.ID && s.Parked.Source == h.env.Source {
+	if s := consume.From(h.ctx); s != nil && s.Parked.Sequence != 0 && s.Parked.ID == s.InboxID(h.env.ID) && s.Parked.Source == h.env.Source {
 		s.Adopt(msg) // a middleware may have passed on a copy with another UUID
 	}
 	if s := consume.Find(msg); s != nil {
 		h.replayed, h.unordered = s.Parked, s.Unordered
 	}
 	e := &h.event
-	e.Source, e.ID, e.Key = h.env.Source, h.env.ID, transport.EventKey(msg)
+	e.Source, e.ID, e.Key = h.env.Source, consume.Find(msg).InboxID(h.env.ID), transport.EventKey(msg)
+	h.fingerprint = fingerprintOf(h.ctx, msg, e.Key)
+	e.Checksum = h.fingerprint.Checksum
 	if s := consume.Find(msg); (s == nil || !s.Unversioned) && e.Key != metadata.SharedKey {
 		e.Version = store.Version{Number: h.env.Version, Known: h.env.HasVersion}
 	}
@@ -113,6 +116,9 @@ func (h *handling) checkRandomID(d *transport.Delivery) error {
 // instead.
 func (h *handling) claim() (store.Claim, error) {
 	claim, err := h.claimOrPark()
+	if err == nil && (claim == store.Duplicate || claim == store.Waiting) {
+		err = h.refuseTakenID()
+	}
 	if err == nil && claim == store.Duplicate && !h.inRouter {
 		err = h.in.refuseUnpublished(h.ctx, h.tx, h.event)
 	}

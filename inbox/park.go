@@ -34,7 +34,8 @@ import (
 // discarded meanwhile. With the context of the failed message, it also stores nothing if the event
 // was redriven or parked meanwhile. A letter without an id gets the message's UUID or, if that is
 // empty too, a new id. A letter without a source gets a suffix if its id is in use for a message whose
-// headers name another source.
+// headers name another source. The dead letter of a delivery also gets a suffix if its ID belongs to an event
+// with another key and other content.
 func (in *Inbox) Put(ctx context.Context, letter *event.DeadLetter) error {
 	return in.put(ctx, letter, putOptions{inRouter: consume.InPlainRouter(ctx)})
 }
@@ -68,6 +69,11 @@ func (in *Inbox) put(ctx context.Context, letter *event.DeadLetter, o putOptions
 		p.Type = cmp.Or(column(env.Type, nameBytes), p.Type) // the type may come from a decoder and not from the message
 	}
 	stored, err := in.putDead(ctx, p, o)
+	if errors.Is(err, errIDTaken) {
+		p.ID = consume.DerivedID(consume.OriginalID(p.ID), p.Key, store.Checksum(p.Message))
+		letter.ID = p.ID // for the log of the delivery
+		stored, err = in.putDead(ctx, p, o)
+	}
 	if plain := errtext.ASCII(p.Reason); err != nil && plain != p.Reason && dialect.TroubleOf(err) == dialect.NoTrouble {
 		p.Reason = plain // the connection or the column may lack a character
 		stored, err = in.putDead(ctx, p, o)
@@ -86,6 +92,9 @@ func (in *Inbox) putDead(ctx context.Context, letter *store.Parked, o putOptions
 	err = in.transactFenced(ctx, func(tx *sql.Tx) error {
 		p := *letter
 		err := in.store.Parked.ChangeToLetter(ctx, tx, &p, func(r store.Record) (err error) {
+			if err := in.refuseLetter(ctx, tx, &p, r); err != nil {
+				return err
+			}
 			if stored, err = in.giveUp(ctx, tx, &p, r); err != nil || !stored || o.unreadableBy == "" {
 				return err
 			}
@@ -203,25 +212,28 @@ func (in *Inbox) Delay(msg *message.Message, d time.Duration) (parked bool, err 
 func (in *Inbox) delayMessage(msg *message.Message, d time.Duration, inRouter bool) (parked bool, err error) {
 	ctx, cancel := limited(context.WithoutCancel(msg.Context()))
 	defer cancel()
-	h := handling{in: in, msg: msg, ctx: ctx}
+	h := &handling{in: in, msg: msg, ctx: ctx, inRouter: inRouter}
 	if err := h.identify(); err != nil || h.replayed.Sequence != 0 {
 		return false, err
 	}
-	p := h.parked(store.Delay)
 	w := &consume.Waiting{Due: time.Now().Add(d).UTC()}
 	if s := consume.Find(msg); s != nil && s.Waiting != nil {
 		w = s.Waiting
 	}
-	if err := in.delay(ctx, p, w, d, inRouter); err != nil {
+	if err := h.delay(w, d); err != nil {
 		return false, fmt.Errorf("inbox: delay %.80q: %w", h.env.ID, err)
 	}
 	in.replays.Wake()
 	return true, nil
 }
 
-func (in *Inbox) delay(ctx context.Context, p *store.Parked, w *consume.Waiting, d time.Duration, inRouter bool) error {
+func (h *handling) delay(w *consume.Waiting, d time.Duration) error {
+	in, ctx, p := h.in, h.ctx, h.parked(store.Delay)
 	if err := in.transactFenced(ctx, func(tx *sql.Tx) error {
-		if err := in.store.Delays.Delay(ctx, tx, p, w, d); err != nil || inRouter {
+		if err := in.store.Delays.Delay(ctx, tx, p, w, d); err != nil {
+			return err
+		}
+		if err := h.refuseDelay(tx); err != nil || h.inRouter {
 			return err
 		}
 		return in.refuseUnpublished(ctx, tx, p.Event())
@@ -231,7 +243,12 @@ func (in *Inbox) delay(ctx context.Context, p *store.Parked, w *consume.Waiting,
 	if handled, err := in.store.Delays.Overtook(ctx, p.Event()); err != nil || !handled {
 		return err
 	}
-	return in.transact(ctx, func(tx *sql.Tx) error { return in.store.Delays.DropCopy(ctx, tx, p) })
+	return in.transact(ctx, func(tx *sql.Tx) error {
+		if match, err := in.store.IDs.Match(ctx, tx, h.event, h.fingerprint); err != nil || match == store.OtherEvent {
+			return err // the replay dead-letters it
+		}
+		return in.store.Delays.DropCopy(ctx, tx, p)
+	})
 }
 
 // limited adds a timeout of 10 seconds to a context that cannot end. Otherwise a database that does not

@@ -14,8 +14,8 @@ import (
 	"github.com/seambus/seambus/outbox"
 )
 
-// A restored producer or a second outbox may give an id to a second event, which groups drop as a copy.
-// This file finds such events. A repair stores them as stale events, so an operator decides whether they
+// A restored producer or a second outbox may give an id to a second event, which groups drop as a copy
+// unless its key differs. This file finds such events. A repair stores them as stale events, so an operator decides whether they
 // take effect. A copy whose content has changed is only listed.
 
 // reuse is an event whose id the group has applied for another event.
@@ -29,7 +29,8 @@ type reuse struct {
 type sharedID struct {
 	fate.Facts
 
-	twin *side // another outbox that has the id, or nil
+	source string
+	twin   *side // another outbox that has the id, or nil
 }
 
 // readShared returns such rows by their numbers. Only their payloads are read.
@@ -50,7 +51,7 @@ func (c *comparison) readShared(ctx context.Context, s *side, rows []outboxstore
 		}
 		if facts != nil {
 			facts.Retention = s.Retention
-			found[row.Seq] = &sharedID{fate.Facts{Event: e, Group: &c.known, Record: r.State, Reuse: facts}, twins[row.Identity]}
+			found[row.Seq] = &sharedID{fate.Facts{Event: e, Group: &c.known, Record: r.State, Reuse: facts}, row.Source, twins[row.Identity]}
 			seqs = append(seqs, row.Seq)
 		}
 	}
@@ -60,10 +61,10 @@ func (c *comparison) readShared(ctx context.Context, s *side, rows []outboxstore
 			return nil, err
 		}
 		for _, seq := range page {
-			if msg := msgs[seq]; msg != nil {
-				inboxstore.AddMessage(found[seq].Reuse, msg)
-			} else { // erased or deleted meanwhile
+			if shared := found[seq]; msgs[seq] == nil { // erased or deleted meanwhile
 				delete(found, seq)
+			} else if err := c.inbox.AddMessage(ctx, shared.Reuse, &shared.Event, shared.source, msgs[seq]); err != nil {
+				return nil, err
 			}
 		}
 	}

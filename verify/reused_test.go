@@ -278,3 +278,22 @@ func TestAKeyThatADecoderHasChangedIsNotAnotherEvent(t *testing.T) {
 		s.Want("complete Applied=1")
 	})
 }
+
+func TestAnEventUnderADerivedIDIsFoundThere(t *testing.T) {
+	onEachDatabase(t, func(s *verifytest.Scene) {
+		s.Start()
+		first := event.Envelope{ID: "a1", Source: "shop", Type: "changed", PartitionKey: "b", Data: []byte(`{"ID":"b1"}`)}
+		s.Must(s.Broker.Publisher().Publish("orders", first.Message())) // a restore has removed it from the outbox
+		s.Applied("b1")
+		s.Publish("a1")
+		s.Await(`SELECT state FROM seambus_parked`, "dead")
+		s.Repair(outOfOrder, "waiting Dead=1")
+		wantTrace(s, "a1", fate.Stored)
+
+		_, err := s.Inbox.Redrive(s.Context(), inbox.Order{By: "ada", Why: "test"})
+		s.Must(err)
+		s.Applied("a1 b1")
+		s.Repair(outOfOrder, "complete Applied=1")
+		wantTrace(s, "a1", fate.Applied)
+	})
+}

@@ -16,8 +16,8 @@ type Claims interface {
 
 // Claim says as what a transaction handles an event.
 type Claim struct {
-	// Topic and Group are those under which the inbox stores the event's id.
-	Topic, Group string
+	// Topic, Group and ID are those under which the inbox stores the event. ID may be a [DerivedID].
+	Topic, Group, ID string
 	// Generation changes if an operator repeats the event. Its follow-up events must then be repeated
 	// too: if only the changed ones arrived, a consumer could end with an older state.
 	// It also changes for another event with the same id; see [eventid.Reuse].
@@ -56,7 +56,7 @@ func (t *Transaction) Namer(ctx context.Context, source string) eventid.Namer {
 			f.series = make(map[recorder]*eventid.Series)
 		}
 		if f.series[by] == nil {
-			handled := eventid.Cause(claim.Topic, cause.Source, cause.ID, cause.Type, cause.PartitionKey, cause.Data)
+			handled := eventid.Cause(claim.Topic, cause.Source, claim.ID, cause.Type, cause.PartitionKey, cause.Data)
 			f.series[by] = &eventid.Series{Seed: eventid.Seed(source, claim.Group, handled+" "+claim.Generation)}
 		}
 		return eventid.WithTimeOf(cause.ID, f.series[by].Next(digest)).String()

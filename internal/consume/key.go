@@ -20,7 +20,7 @@ func KeyOf(msg *message.Message) Key {
 	k := Key{ID: msg.UUID}
 	k.Topic, k.Group = Origin(msg.Context())
 	if env, err := event.Of(msg); err == nil {
-		k.Source, k.ID = env.Source, env.ID
+		k.Source, k.ID = env.Source, Find(msg).InboxID(env.ID)
 	}
 	return k
 }

@@ -74,6 +74,10 @@ func (w *LetterWriter) letter(ctx context.Context, msg *message.Message, a Attem
 	if env, envErr := event.Of(msg); envErr == nil {
 		letter.ID, letter.Source = env.ID, env.Source
 	}
+	if id := cmp.Or(Of(msg).DerivedID, Of(msg).InboxID(letter.ID)); id != letter.ID {
+		letter.ID = id
+		return letter
+	}
 	if letter.ID == "" { // a digest would let the letter of an equal message replace this one
 		letter.ID = cmp.Or(Of(msg).Parked.ID, event.NewID())
 		return letter

@@ -20,6 +20,7 @@ import (
 	"github.com/seambus/seambus/internal/flow/clock"
 	"github.com/seambus/seambus/internal/flow/stopping"
 	"github.com/seambus/seambus/internal/recent"
+	"github.com/seambus/seambus/transport"
 )
 
 // A handler with two steps takes the way of every handler. Its first step is one more call of invoke,
@@ -221,14 +222,15 @@ type results struct {
 	kept *recent.Map[resultKey, *consume.Called]
 }
 
-// resultKey has the generation, because an event that an operator repeats needs a new call.
+// resultKey has the generation, because an event that an operator repeats needs a new call. It has
+// the partition key, because events with different keys may share an ID.
 type resultKey struct {
 	consume.Key
-	generation string
+	generation, partitionKey string
 }
 
 func resultKeyOf(msg *message.Message) resultKey {
-	return resultKey{consume.KeyOf(msg), msg.Metadata[header.Generation]}
+	return resultKey{consume.KeyOf(msg), msg.Metadata[header.Generation], transport.EventKey(msg)}
 }
 
 // newResults has room for ten failures of all events that are in flight.

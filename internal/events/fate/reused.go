@@ -3,6 +3,7 @@ package fate
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/google/uuid"
@@ -11,7 +12,8 @@ import (
 )
 
 // A group's record names an event only by its id. A producer whose database was restored may give
-// that id to another event, and so may a second outbox. The group then drops that event as a copy.
+// that id to another event, and so may a second outbox. The group then drops that event as a copy,
+// or stores it under a derived ID if its key differs too.
 
 // The kinds of answers about an event whose id has a record that may be of another event.
 const (
@@ -38,6 +40,9 @@ type Reuse struct {
 	// Repaired has the keys of the further events that repairs have stored under the id, and Replaced
 	// those of the applied events whose record they have taken. Old entries of the audit lack Replaced.
 	Repaired, Replaced []string
+	// DerivedID is the ID that the group gives to the event if its key differs, and DerivedRecord the
+	// group's record of that ID. Both may be empty.
+	DerivedID, DerivedRecord string
 	// Retention is how long the outbox keeps rows. After that time a repeated Record adds a new row.
 	Retention time.Duration
 }
@@ -61,6 +66,13 @@ func (f *Facts) reused() (Answer, bool) {
 	e, r := &f.Event, f.Reuse
 	if r == nil {
 		return Answer{}, false
+	}
+	if r.DerivedRecord != "" {
+		own := *f
+		own.Record, own.Reuse = r.DerivedRecord, nil
+		a := Of(&own)
+		a.Reason = strings.TrimPrefix(a.Reason+"; another event has its id, so the group has it as "+r.DerivedID, "; ")
+		return a, true
 	}
 	if e.differsFrom(r.Key) && !r.hasHad(e.Key) {
 		return f.underOtherKey(), true
@@ -98,10 +110,10 @@ func (r *Reuse) hasHad(key string) bool {
 // underOtherKey judges an event whose id the group has for another key.
 func (f *Facts) underOtherKey() Answer {
 	if f.Record != RecordApplied { // a repair can use the id only after that event has taken effect
-		const reason = "the group has stored or discarded an event of another key with its id, and drops this one as a copy"
+		const reason = "the group has stored or discarded an event of another key with its id, and has no record of this one"
 		return Answer{State: Unknown, Reason: reason, Open: true}
 	}
-	reason := fmt.Sprintf("the group has handled its id for key %q, and drops the event of key %q as a copy", f.Reuse.Key, f.Event.Key)
+	reason := fmt.Sprintf("the group has handled its id for key %q, and has no record of the event of key %q", f.Reuse.Key, f.Event.Key)
 	return Answer{State: Missing, Kind: KindReused, Reason: reason, Open: true, OtherKey: true}
 }
 

@@ -41,7 +41,7 @@ func (e *Event) judge(ctx context.Context, g *inboxstore.GroupReader, f fate.Fac
 		case f.Reuse == nil:
 		case a.State == fate.Missing, a.State == fate.Unknown:
 			return a, nil
-		case a.Kind == fate.KindChanged:
+		case a.Kind == fate.KindChanged, f.Reuse.DerivedRecord != "":
 			answer = a
 		}
 	}
@@ -58,7 +58,6 @@ func (o *origin) reuse(ctx context.Context, g *inboxstore.GroupReader, e *fate.E
 	if msgs[o.sequence] == nil {
 		return nil, err
 	}
-	inboxstore.AddMessage(facts, msgs[o.sequence])
 	facts.Retention = o.box.Retention()
-	return facts, err
+	return facts, g.AddMessage(ctx, facts, e, id.Source, msgs[o.sequence])
 }

@@ -8,14 +8,15 @@ import (
 	"github.com/ThreeDotsLabs/watermill/message"
 
 	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/internal/consume"
 	"github.com/seambus/seambus/internal/events/fate"
 	"github.com/seambus/seambus/internal/events/header"
 	"github.com/seambus/seambus/internal/store/scan"
 )
 
-// A producer whose database was restored may give the id of a lost event to a new one. The group
-// drops the new event as a copy. So each id is stored with a checksum of its event, by which package
-// verify tells another event from a copy.
+// A producer whose database was restored may give the id of a lost event to a new one. So each id is
+// stored with a checksum of its event. If the key differs too, the group dead-letters the new event; see
+// fingerprint.go. Otherwise it drops the event as a copy, and package verify finds that by the checksum.
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
@@ -38,7 +39,7 @@ const ReasonReused = "its id was used for an earlier event"
 const actionReuse = "reuse"
 
 // Reuse returns what the group knows about an event whose id has the receipt r. It returns nil if r is
-// surely the event's own. Otherwise the caller adds the event's message with [AddMessage].
+// surely the event's own. Otherwise the caller adds the event's message with [GroupReader.AddMessage].
 func (s *GroupReader) Reuse(ctx context.Context, e *fate.Event, id scan.Identity, r Receipt) (facts *fate.Reuse, err error) {
 	if s.Facts.Decoder || r.sourceless { // the key need not be that of the producer
 		r.Key = ""
@@ -60,10 +61,17 @@ WHERE event_id = $1 AND coalesce(grp = $2 AND topic = $3 AND source = $4 AND (ac
 		})
 }
 
-// AddMessage adds what the message of an event says to its facts.
-func AddMessage(facts *fate.Reuse, msg *message.Message) {
+// AddMessage adds what the message of an event says to its facts, and the record of its derived ID.
+func (s *GroupReader) AddMessage(ctx context.Context, facts *fate.Reuse, e *fate.Event, source string, msg *message.Message) error {
 	facts.Recorded = Checksum(msg)
 	facts.FollowUp = msg.Metadata[header.CausationID] != ""
+	if e.Key == "" || e.Key == facts.Key {
+		return nil
+	}
+	derived := scan.Identity{Source: source, ID: consume.DerivedID(facts.ID, e.Key, facts.Recorded)}
+	receipts, err := s.Receipts(ctx, []scan.Identity{derived})
+	facts.DerivedID, facts.DerivedRecord = derived.ID, receipts[derived].State
+	return err
 }
 
 // KeepReused stores events as stale whose ids the group has applied for other events. It leaves out

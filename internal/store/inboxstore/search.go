@@ -4,6 +4,7 @@ import (
 	"context"
 	"database/sql"
 
+	"github.com/seambus/seambus/internal/consume"
 	"github.com/seambus/seambus/internal/db/dialect"
 	"github.com/seambus/seambus/internal/store/scan"
 )
@@ -54,5 +55,18 @@ func (s *Searcher) EachSecondID(ctx context.Context, fn func(id string)) error {
 		var id string
 		return s.run.Each(ctx, `SELECT event_id FROM seambus_parked WHERE grp = $1 AND source = '' AND event_id LIKE $2`,
 			[]any{group, "%#" + anyDigest}, []any{&id}, func() { fn(id) })
+	})
+}
+
+// EachDerivedID calls fn for the IDs that are derived from id; see [consume.DerivedID]. Each of them begins as
+// a dead letter, and leaves that state only with an entry in the audit.
+func (s *Searcher) EachDerivedID(ctx context.Context, id string, fn func(derived string)) error {
+	first, last := consume.DerivedIDs(id)
+	var found string
+	return s.run.Each(ctx, `SELECT event_id FROM seambus_parked {index seambus_parked_id} WHERE event_id BETWEEN $1 AND $2
+UNION ALL SELECT event_id FROM seambus_audit {index seambus_audit_event} WHERE event_id BETWEEN $1 AND $2`, []any{first, last}, []any{&found}, func() {
+		if consume.IsDerivedID(found, id) {
+			fn(found)
+		}
 	})
 }

@@ -7,6 +7,7 @@ import (
 	"math"
 	"time"
 
+	"github.com/seambus/seambus/internal/consume"
 	"github.com/seambus/seambus/internal/db/dialect"
 	"github.com/seambus/seambus/internal/events/fate"
 	"github.com/seambus/seambus/internal/events/metadata"
@@ -318,6 +319,7 @@ func (s *GroupReader) Effects(ctx context.Context, seqs scan.Numbers, fn func([]
 		err := s.tables.Each(ctx, `SELECT seq, source, event_id, partition_key, {micros handled_at}, place FROM seambus_inbox
 WHERE seq {in $1} AND coalesce(grp = $2 AND topic = $3, false) AND stale = 0 ORDER BY seq`,
 			[]any{some, s.Group, s.Topic}, []any{&e.Seq, &e.Source, &e.ID, &e.Key, &at, &place}, func() {
+				e.ID = consume.OriginalID(e.ID) // as the outbox has it
 				e.Handled, e.Past = s.tables.Time(at), place > 0 && place < past
 				page = append(page, e)
 			})
