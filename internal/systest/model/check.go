@@ -36,6 +36,7 @@ func Check(h *History) []Violation {
 	c := newChecker(h)
 	c.oneState()
 	c.twins()
+	c.automaticRedrives()
 	c.secondTries()
 	c.schedules()
 	c.recurring()

@@ -125,6 +125,11 @@ type Event struct {
 	Due Time
 	// SnapshotFor is set if the event is the state of its key at Version. Only that group gets it.
 	SnapshotFor string
+	// NeedsRollout is true if only the newer release of a group can read the event. At the end of a history, all
+	// processes run that release.
+	NeedsRollout bool
+	// SharedID is the ID on the wire if events of other keys have it too. ID is then unique among them.
+	SharedID string
 }
 
 // Write is a committed transaction of a producer. It cancels first, and then records its events.
@@ -161,7 +166,7 @@ const (
 	Fine        Result = "fine"
 	Failed      Result = "failed"
 	Permanent   Result = "permanent"
-	Unreadable  Result = "unreadable" // decoding or validation fails each time, so no handler is called
+	Unreadable  Result = "unreadable" // decoding or validation fails, so no handler is called
 	Interrupted Result = "interrupted"
 	Down        Result = "down"        // a called system is down, and the handler returns an ordinary error
 	Unavailable Result = "unavailable" // the handler says that the event is not the cause
@@ -212,7 +217,7 @@ const (
 	GiveUp            Action = "give up"
 )
 
-// Order is an operator's decision that was reported as done.
+// Order is an operator's decision that was reported as done, or an automatic redrive.
 type Order struct {
 	Begin, End Time
 	Group, ID  string
@@ -221,6 +226,8 @@ type Order struct {
 	Of Status
 	// Applied has ids of the key whose effects the operator saw before Begin.
 	Applied []string
+	// Automatic is true if a process has redriven the event, because it can read it.
+	Automatic bool
 }
 
 // Disturbance is a fault that may interrupt each event once: a crash, a lost lease, a failed
@@ -310,6 +317,8 @@ type Record struct {
 	// Type and Attempts are those of a dead letter.
 	Type     string
 	Attempts int
+	// Contract is true for a dead letter whose error is a contract break. No handler returns one.
+	Contract bool
 	// Content is true if the record has the payload or the text of an error.
 	Content bool
 }

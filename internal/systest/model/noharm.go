@@ -32,6 +32,9 @@ func (c *checker) attempts(s *story) {
 		// Deliveries that overlap share the count. Each copy may overlap with a replay from the inbox.
 		spent += len(c.Disturbances) + s.results(Interrupted) + len(s.sent)
 	}
+	if c.lostItsID(s) { // the dead letter has one attempt
+		spent++
+	}
 	counted := 0
 	for _, call := range s.calls {
 		counted = max(counted, call.Attempt-1)
@@ -39,7 +42,7 @@ func (c *checker) attempts(s *story) {
 	for _, r := range s.records {
 		counted = max(counted, min(r.Attempts, s.group.Attempts))
 	}
-	if s.wasDead() && s.ordered(GiveUp) == 0 && s.results(Permanent) == 0 && spent < s.group.Attempts {
+	if s.wasDead() && s.ordered(GiveUp) == 0 && s.results(Permanent) == 0 && !c.lostItsID(s) && spent < s.group.Attempts {
 		c.blame(s, NoHarm, "given up with attempts left", "own failures: ", spent)
 	} else if counted > spent {
 		c.blame(s, NoHarm, "attempt counted without a failure", counted, " counted, own failures: ", spent)

@@ -15,6 +15,7 @@ func (c *checker) workEnds() {
 		c.reportf(WorkEnds, "retention of the outbox not carried out", "%d events", c.End.Unswept)
 	}
 	c.twinsEnd()
+	c.rolloutsEnd()
 	c.recurringEnds()
 	c.watchersEnd()
 	held, heldKeys := map[groupKey]bool{}, map[string]int{}

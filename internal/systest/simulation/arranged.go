@@ -119,6 +119,26 @@ func OneProcessLosesItsDatabase(broker memory.Mode) *Plan {
 	return p
 }
 
+// RolloutWithSharedIDs returns a plan in which an operator redrives an event with a shared ID, and a rollout
+// redrives one that the older release could not read. Both block a later event of their key.
+func RolloutWithSharedIDs() *Plan {
+	newer := writes{List: []write{{topic: "orders", key: "k0", records: true, advance: 1, script: script{NeedsRollout: true}}}}
+	p := arranged(single, []string{"rollouts", "shared-ids", "versions"},
+		sharedID{ID: sharedPrefix, Scripts: make([]script, 2)}, deadLetter{}, decision{Action: model.Redrive, Of: model.Dead},
+		newer, recordVersion(1), deadLetter{})
+	p.services[0].Passes, p.services[0].Queues = false, [2]bool{}
+	return p
+}
+
+// deadLetter waits until the inbox has a dead letter.
+type deadLetter struct{}
+
+func (deadLetter) run(w *world) {
+	if !await.Until(func() bool { return len(w.list("", model.Dead)) > 0 }) {
+		w.ok("wait for a dead letter", errors.New("there is none"))
+	}
+}
+
 func onLog(partitions int, p *Plan) *Plan {
 	p.features, p.broker = append(p.features, "sql"), memory.Kafka
 	p.log = logSettings{Partitions: partitions, Lease: 3 * time.Second, Commit: 20 * time.Millisecond, Poll: 100 * time.Millisecond}

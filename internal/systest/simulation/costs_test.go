@@ -9,8 +9,8 @@ import (
 	"github.com/seambus/seambus/internal/testkit/dialecttest"
 )
 
-// costly has the features that came with the rules about what an event costs.
-const costly = "unordered,filter,dead-letter-topic,crowds"
+// costly has the features that rule out others, so that their plan is drawn again.
+const costly = "unordered,filter,dead-letter-topic,crowds,rollouts,shared-ids"
 
 func TestManyEventsWithOneFateCostFewCallsAndLittleTime(t *testing.T) {
 	t.Parallel()

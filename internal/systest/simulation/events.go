@@ -2,6 +2,7 @@ package simulation
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"time"
@@ -17,6 +18,8 @@ type body struct {
 	Name, ID, Topic, Key string
 	Version              uint64
 	Script               script
+	// SharedID replaces ID on the wire; see sharedids.go.
+	SharedID string `json:",omitempty"`
 
 	// original is lost in encoding, so that Validate fails only for consumers.
 	original bool
@@ -29,6 +32,8 @@ type script struct {
 	Work    time.Duration
 	// Filtered makes a middleware drop the event.
 	Filtered bool `json:",omitempty"`
+	// NeedsRollout makes the older release refuse the event; see rollouts.go.
+	NeedsRollout bool `json:",omitempty"`
 	// Kills makes each call end its process.
 	Kills bool `json:",omitempty"`
 
@@ -37,7 +42,7 @@ type script struct {
 	LosesConnection bool `json:",omitempty"` // once, after the call
 }
 
-func (b body) EventID() string      { return b.ID }
+func (b body) EventID() string      { return cmp.Or(b.SharedID, b.ID) }
 func (b body) PartitionKey() string { return b.Key }
 func (b body) content() body        { return b }
 

@@ -80,7 +80,7 @@ func (s producerRestore) run(w *world) {
 	members, stale := *w.members.Load(), w.list("", model.Stale)
 	for i := range stale {
 		member := slices.IndexFunc(members, func(p *process) bool { return p.service.Name == stale[i].Group })
-		members[member].order(model.Apply, model.Stale, stale[i].ID)
+		members[member].order(model.Apply, model.Stale, &stale[i])
 	}
 }
 

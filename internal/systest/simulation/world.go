@@ -82,6 +82,7 @@ type world struct {
 	// Only the goroutine of the steps uses these.
 	route            route.Topic // of the next process
 	written, started int
+	upgraded         bool // the next process runs the newer release
 	networks         []*network
 	sagas            sagaService
 	unreadable       []string
@@ -151,6 +152,7 @@ func (w *world) run(patience time.Duration) *model.History {
 	}
 	close(last)
 	w.endSwap()
+	w.finishRollout()
 	w.stopFaults()
 	defer w.noteRecovery()()
 	w.settleSagas(patience)
@@ -161,7 +163,7 @@ func (w *world) run(patience time.Duration) *model.History {
 	w.compareAtEnd()
 	w.searchPlaintext()
 	h := w.facts()
-	h.End = end
+	h.End, h.Orders = end, slices.Concat(h.Orders, w.automaticRedrives(end.Effects))
 	for _, g := range h.Groups {
 		for _, id := range w.unreadable {
 			h.Calls = append(slices.Clip(h.Calls), model.Call{Group: g.Name, ID: id, Result: model.Unreadable})

@@ -1,0 +1,15 @@
+package model
+
+import "slices"
+
+// Events of different keys may have one ID on the wire. Each has its own story, so no other rule allows a
+// group to drop one as the duplicate of another. A group may only dead-letter all but one of them at once.
+
+// lostItsID reports whether another event may have taken the ID of s. That event has reached a handler, or
+// is stored without a contract break.
+func (c *checker) lostItsID(s *story) bool {
+	return s.SharedID != "" && slices.ContainsFunc(c.stories, func(o *story) bool {
+		stored := slices.ContainsFunc(o.records, func(r Record) bool { return !r.Contract })
+		return o != s && o.group == s.group && o.SharedID == s.SharedID && (len(o.calls) > 0 || stored)
+	})
+}
