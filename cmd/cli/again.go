@@ -23,26 +23,26 @@ type againFlags struct {
 }
 
 func (a *againFlags) bind(flags *pflag.FlagSet) {
-	flags.BoolVar(&a.set, "again", false, "let a group handle the events again that it has handled; needs --since or --key")
-	flags.StringVar(&a.key, "key", "", "with --again: only the events of this partition key")
-	flags.StringVar(&a.by, "by", "", "with --again: who you are, for the audit")
-	flags.StringVar(&a.why, "why", "", "with --again: the reason, for the audit")
+	flags.BoolVar(&a.set, "again", false, "reprocess events that the group has already handled; requires --since or --key")
+	flags.StringVar(&a.key, "key", "", "with --again: only events with this partition key")
+	flags.StringVar(&a.by, "by", "", "with --again: your name, for the audit log")
+	flags.StringVar(&a.why, "why", "", "with --again: reason, for the audit log")
 }
 
 func (f *backfillFlags) checkAgain(c *cobra.Command) error {
 	a := &f.again
 	if !a.set {
 		if *a != (againFlags{}) {
-			return errors.New("--key, --by and --why need --again")
+			return errors.New("--key, --by and --why require --again")
 		}
 		return nil
 	}
 	var errs []error
 	if c.Flags().Changed("key") && a.key == "" {
-		errs = append(errs, errors.New("--key is empty: leave it out to select every key"))
+		errs = append(errs, errors.New("--key is empty: omit it to select all keys"))
 	}
 	if a.key == "" && f.since == "" {
-		errs = append(errs, errors.New("--again needs --since or --key"))
+		errs = append(errs, errors.New("--again requires --since or --key"))
 	}
 	if f.end || f.past.OutOfOrder || f.past.Rate != 0 {
 		errs = append(errs, errors.New("--again cannot be combined with --end, --out-of-order or --rate"))
@@ -72,15 +72,15 @@ func (f *backfillFlags) handleAgain(c *cobra.Command, in *inbox.Inbox) error {
 	n, err := in.HandleAgain(c.Context(), f.past.Group, f.past.Topic, selected, f.again.by, f.again.why)
 	switch {
 	case errors.As(err, new(*outbox.HistoryGapError)):
-		return fmt.Errorf("%w; start the command again with --skip-deleted; until then live events of the group wait", err)
+		return fmt.Errorf("%w; rerun the command with --skip-deleted; until then, the group's live events are blocked", err)
 	case err != nil && read > 0, errors.Is(err, context.Canceled):
-		return fmt.Errorf("%w; start the command again with the same flags; until then live events of the group wait", err)
+		return fmt.Errorf("%w; rerun the command with the same flags; until then, the group's live events are blocked", err)
 	case err != nil:
 		return err
 	}
-	c.Printf("done: the group handles %d events again; live events follow\n", n)
+	c.Printf("done: the group will reprocess %d events, then continue with live events\n", n)
 	if read > n {
-		c.Printf("left out: %d that the group has not handled, or whose ids it has deleted\n", read-n)
+		c.Printf("skipped: %d that the group has not handled, or whose IDs are no longer in its inbox\n", read-n)
 	}
 	return nil
 }

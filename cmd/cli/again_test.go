@@ -21,7 +21,7 @@ func TestBackfillAgainParksTheAppliedEventsOfAKey(t *testing.T) {
 	for _, wrong := range [][]string{{"--key", "k1"}, {"--again"}, {"--again", "--since", "1h", "--key", ""}, {"--again", "--key", "k1", "--end"}} {
 		s.command(exitUsage, append(args, wrong...)...)
 	}
-	if out := s.command(exitOK, append(args, "--again", "--key", "k1")...); !strings.Contains(out, "handles 2 events again") {
+	if out := s.command(exitOK, append(args, "--again", "--key", "k1")...); !strings.Contains(out, "will reprocess 2 events") {
 		t.Errorf("output: %s", out)
 	}
 	s.await(2, `SELECT count(*) FROM seambus_audit WHERE partition_key = 'k1' AND who = 'ada'`)

@@ -34,36 +34,36 @@ type backfillFlags struct {
 func backfillCommand() *cobra.Command {
 	f := new(backfillFlags)
 	c := &cobra.Command{
-		Use: "backfill", Short: "Let a new group handle the past events of a topic, or a group handle them again", Args: usage(cobra.NoArgs),
-		Long: `Lets a new group handle the events that an outbox has already published. No other group gets them.
+		Use: "backfill", Short: "Deliver a topic's past events to a new group, or reprocess them", Args: usage(cobra.NoArgs),
+		Long: `Delivers events that an outbox has already published to a new group. No other group receives them.
 
-Start this command before the group's service runs for the first time, then start the service. The group first handles the past events, each
-key in its order. Its live events wait meanwhile. An event that is in the outbox and also arrives live is handled once. The command ends when all past
-events are in the inbox's database. If it is interrupted, start it again: it continues where it stopped.
+Start this command before the group's service runs for the first time, then start the service. The group handles the past events first,
+preserving per-key ordering, while its live events wait. An event that is in the outbox and also arrives live is handled once. The command
+exits when all past events are stored in the inbox. If it is interrupted, rerun it: it resumes where it stopped.
 
-The group needs an inbox. On Kafka, and with the transport sql, a new group gets all events that the topic still has without this command.
+The group requires an inbox. On Kafka and the sql transport, a new group receives all events that the topic still retains without a backfill.
 
-With --again, a group handles the events a second time that it has handled: each once, in order, and before new events of their keys. The services
-may keep running. If the command is interrupted, start it again with the same flags.
+With --again, the group reprocesses events that it has already handled: once each, in order, and before new events with the same key. The
+services can keep running. If the command is interrupted, rerun it with the same flags.
 
---again leaves out dead letters, stale events and discarded events, and a key that a dead letter holds stays held. The command reads
-only one outbox, so if several producers record events of one key, these events may come out of order.`,
+--again skips dead letters, stale events and discarded events, and a key that is blocked by a dead letter stays blocked. The command reads
+only one outbox, so if several producers record events with the same key, those events may be reprocessed out of order.`,
 		Example: `  seambus backfill --config search.yaml --from shop.yaml --group search --topic orders --since 2026-01-31T00:00:00Z
   seambus backfill --again --config shipping.yaml --from shop.yaml --group shipping --topic orders --key 41 --by ada --why "bug in totals"`,
 		RunE: f.run,
 	}
 	flags := c.Flags()
 	f.bind(flags)
-	flags.Lookup("config").Usage = "configuration `FILE` of the group's service, whose inbox gets the events"
-	flags.StringVar(&f.from, "from", "", "configuration `FILE` of the service that publishes the events (default: that of --config)"+envHelp)
-	flags.StringVar(&f.name, "outbox", "", "name of the outbox in the configuration (default: the only one)")
-	flags.StringVar(&f.past.Group, "group", "", "the new group; required")
-	flags.StringVar(&f.past.Topic, "topic", "", "the topic; required")
-	flags.StringVar(&f.since, "since", "", "only events that were recorded at this time or later: RFC 3339, or a duration before now, for example 48h (default: all that the outbox still has)")
-	flags.Float64Var(&f.past.Rate, "rate", 0, "maximum number of events a second (default: no limit)")
-	flags.BoolVar(&f.past.OutOfOrder, "out-of-order", false, "do this even if the group has already handled newer events of the topic")
-	flags.BoolVar(&f.skip, "skip-deleted", false, "continue if the outbox has deleted past events before they were read; the group does not get them")
-	flags.BoolVar(&f.end, "end", false, "end an unfinished backfill: the group continues with its live events, without the rest of the past ones")
+	flags.Lookup("config").Usage = "config `FILE` of the group's service, whose inbox receives the events"
+	flags.StringVar(&f.from, "from", "", "config `FILE` of the producer (default: same as --config)"+envHelp)
+	flags.StringVar(&f.name, "outbox", "", "outbox to read (default: the producer's only outbox)")
+	flags.StringVar(&f.past.Group, "group", "", "group that receives the events; required")
+	flags.StringVar(&f.past.Topic, "topic", "", "topic name; required")
+	flags.StringVar(&f.since, "since", "", "only events recorded at or after this time: RFC 3339, or a duration such as 48h (default: all that the outbox retains)")
+	flags.Float64Var(&f.past.Rate, "rate", 0, "maximum events per second (default: no limit)")
+	flags.BoolVar(&f.past.OutOfOrder, "out-of-order", false, "backfill even if the group has already handled newer events of the topic")
+	flags.BoolVar(&f.skip, "skip-deleted", false, "skip past events that the outbox deleted before they were read, instead of failing")
+	flags.BoolVar(&f.end, "end", false, "cancel an unfinished backfill: the group skips the remaining past events and continues with live ones")
 	f.again.bind(flags)
 	return c
 }
@@ -90,17 +90,17 @@ func (f *backfillFlags) run(c *cobra.Command, _ []string) error {
 	}
 	return f.withSource(c, func(op *outbox.Operator) error {
 		if oldest := time.Now().Add(-op.Retention()); since.Before(oldest) {
-			c.PrintErrf("the outbox keeps published events for %.0f hours: older ones are not in the history\n", op.Retention().Hours())
+			c.PrintErrf("the outbox retains published events for %.0f hours, so older ones cannot be backfilled\n", op.Retention().Hours())
 		}
 		if failed, err := op.Rows(c.Context(), outbox.Filter{State: outbox.StateFailed, Topic: f.past.Topic, Limit: 1}); err != nil {
 			return err
 		} else if len(failed) > 0 {
-			c.PrintErrf("the outbox has failed events of %s, such as %s: the group gets them only after an operator retries them\n", f.past.Topic, printable(failed[0].ID))
+			c.PrintErrf("the outbox contains failed events of %s, such as %s: the group receives them only after an operator retries them\n", f.past.Topic, printable(failed[0].ID))
 		}
 		if some, err := op.Rows(c.Context(), outbox.Filter{Topic: f.past.Topic, Limit: 1}); err != nil {
 			return err
 		} else if len(some) == 0 {
-			c.PrintErrf("the outbox has no events of topic %s; if the name is wrong, interrupt this command, and run it with --end instead\n", printable(f.past.Topic))
+			c.PrintErrf("the outbox has no events of topic %s; if the name is wrong, interrupt this command and rerun it with --end\n", printable(f.past.Topic))
 		}
 		f.past.History = f.skipping(c, op.History(f.past.Topic, since))
 		return f.withInbox(c, func(in *inbox.Inbox) error {
@@ -135,10 +135,10 @@ func (f *backfillFlags) resume(c *cobra.Command, in *inbox.Inbox) error {
 	}
 	// The command was started a little before the backfill began.
 	if since.Sub(began).Abs() > time.Minute {
-		return fmt.Errorf("%w: an unfinished backfill of this group began %s, and has read %d events: start the command %s to continue it; "+
-			"or end it with --end, and begin another one with --out-of-order", errUsage, flag, s.Events, flag)
+		return fmt.Errorf("%w: an unfinished backfill of this group was started %s and has read %d events: rerun the command %s to resume it, "+
+			"or cancel it with --end and start a new one with --out-of-order", errUsage, flag, s.Events, flag)
 	}
-	c.PrintErrf("continues the backfill that began %s, after %d events\n", flag, s.Events)
+	c.PrintErrf("resuming the backfill that was started %s, after %d events\n", flag, s.Events)
 	return nil
 }
 
@@ -151,7 +151,7 @@ func (f *backfillFlags) skipping(c *cobra.Command, read inbox.History) inbox.His
 			if !found || !f.skip {
 				return err
 			}
-			c.PrintErrf("%v; the group does not get them\n", gap)
+			c.PrintErrf("%v; the group will not receive them\n", gap)
 			after = gap.Position
 		}
 	}
@@ -168,11 +168,11 @@ func (f *backfillFlags) checkConfig(c *cobra.Command) error {
 	case err != nil:
 		return err
 	case cfg.Inbox == nil:
-		return fmt.Errorf("%w: %s has no inbox, and a backfill needs one: add the section inbox, and run `%s`", errUsage, f.config, migrateUp)
+		return fmt.Errorf("%w: %s has no inbox, which a backfill requires: add the inbox section and run `%s`", errUsage, f.config, migrateUp)
 	case f.end:
 		return nil
 	case f.from == "" && len(cfg.Outboxes) == 0:
-		return fmt.Errorf("%w: %s has no outboxes: name the configuration of the service that publishes the events with --from", errUsage, f.config)
+		return fmt.Errorf("%w: %s has no outboxes: pass the producer's config file with --from", errUsage, f.config)
 	}
 	if f.from != "" {
 		var both services // only for the warnings about their variables; withSource reports the errors
@@ -181,7 +181,7 @@ func (f *backfillFlags) checkConfig(c *cobra.Command) error {
 	}
 	name := f.past.Topic + "/" + f.past.Group
 	if _, known := cfg.Subscriptions[name]; !known && len(cfg.Subscriptions) > 0 {
-		c.PrintErrf("%s has no subscription %s, but %s; if the name is wrong, interrupt this command, and run it with --end instead\n",
+		c.PrintErrf("%s has no subscription %s, only %s; if the name is wrong, interrupt this command and rerun it with --end\n",
 			f.config, printable(name), strings.Join(slices.Sorted(maps.Keys(cfg.Subscriptions)), ", "))
 	}
 	return nil
@@ -211,10 +211,10 @@ func (f *backfillFlags) stop(c *cobra.Command, in *inbox.Inbox) error {
 	}
 	ended, err := in.EndBackfill(c.Context(), f.past.Group, f.past.Topic)
 	if err == nil && !ended {
-		c.Println("no backfill of this group and topic is unfinished")
+		c.Println("this group has no unfinished backfill of this topic")
 	} else if err == nil {
 		if s.Position == metadata.RepairPosition {
-			c.PrintErrln("this was a repair, or a backfill with --again: live events now overtake the events that it had not read; repeat that command")
+			c.PrintErrln("this was a repair or a backfill with --again, so live events are now handled before the events that it had not read; rerun that command")
 		}
 		c.Printf("ended after %d%s past events: the group continues with its live events\n", s.Events, total(s))
 	}
@@ -235,9 +235,9 @@ func total(s inbox.BackfillStatus) string {
 
 // waiting says what the past events wait for that are not handled yet.
 func waiting(s inbox.BackfillStatus) string {
-	text := fmt.Sprintf("%d wait for their handlers", s.Waiting-s.Held)
+	text := fmt.Sprintf("%d are waiting for their handlers", s.Waiting-s.Held)
 	if s.Held > 0 {
-		text += fmt.Sprintf(", and %d behind dead letters, until you redrive or discard these with `seambus deadletter`", s.Held)
+		text += fmt.Sprintf(" and %d are blocked by dead letters until you redrive or discard those with `seambus deadletter`", s.Held)
 	}
 	return text
 }
@@ -250,7 +250,7 @@ func (f *backfillFlags) fill(c *cobra.Command, in *inbox.Inbox) error {
 		case !told.IsZero() && time.Since(told) < backfillNews && s.Subscribed == subscribed:
 			return
 		case !s.Subscribed && told.IsZero():
-			c.PrintErrf("live events of group %s now wait; start its service, which has to subscribe to %s\n", f.past.Group, f.past.Topic)
+			c.PrintErrf("live events of group %s are now blocked; start its service, which must subscribe to %s\n", f.past.Group, f.past.Topic)
 		case s.Subscribed && !subscribed:
 			c.PrintErrf("group %s has subscribed\n", f.past.Group)
 		case s.Subscribed:
@@ -264,12 +264,12 @@ func (f *backfillFlags) fill(c *cobra.Command, in *inbox.Inbox) error {
 	s, err := in.Backfill(c.Context(), f.past)
 	switch {
 	case errors.Is(err, context.Canceled):
-		return fmt.Errorf("interrupted after %d events: start the command again to continue; until then live events of the group wait", s.Events)
+		return fmt.Errorf("interrupted after %d events: rerun the command to resume; until then, the group's live events are blocked", s.Events)
 	case errors.Is(err, inbox.ErrNotNew):
-		return fmt.Errorf("%w; with --out-of-order it handles the past events anyway, older events after newer ones", err)
+		return fmt.Errorf("%w; to handle the past events anyway, after newer ones, add --out-of-order", err)
 	case errors.As(err, new(*outbox.HistoryGapError)):
-		return fmt.Errorf("%w; increase the outbox's retention to keep the others, and start the command again with --skip-deleted; "+
-			"until then live events of the group wait", err)
+		return fmt.Errorf("%w; increase the outbox's retention to keep the remaining events, and rerun the command with --skip-deleted; "+
+			"until then, the group's live events are blocked", err)
 	case err != nil:
 		return err
 	}

@@ -226,11 +226,11 @@ func TestBackfillContinuesOnlyWithTheSameSince(t *testing.T) {
 	s.interrupted("--since", late)
 	backfill := []string{"backfill", "--group", "search", "--topic", "orders"}
 	for _, other := range [][]string{nil, {"--since", early}, {"--since", "2h"}} {
-		if out := s.command(exitUsage, append(backfill, other...)...); !strings.Contains(out, "began with --since "+late[:10]) {
+		if out := s.command(exitUsage, append(backfill, other...)...); !strings.Contains(out, "was started with --since "+late[:10]) {
 			t.Errorf("the error does not name the first time: %s", out)
 		}
 	}
-	if out := s.command(exitOK, append(backfill, "--since", "1h")...); !strings.Contains(out, "continues the backfill that began with --since") || !strings.Contains(out, "done: 30 ") {
+	if out := s.command(exitOK, append(backfill, "--since", "1h")...); !strings.Contains(out, "resuming the backfill that was started with --since") || !strings.Contains(out, "done: 30 ") {
 		t.Errorf("it does not continue: %s", out)
 	}
 	s.wantAll("search")
@@ -265,7 +265,7 @@ func TestBackfillSaysWhatWaitsForAnOperator(t *testing.T) {
 	s.command(exitOK, "inbox", "pause", "--force", "--group", "search", "--topic", "orders", "--by", "ann", "--why", "the index is down")
 	s.join("search")
 	out := s.command(exitOK, "backfill", "--group", "search", "--topic", "orders")
-	for _, want := range []string{"ann has paused the group: the index is down; ", "done: 30 past events, of which 27 wait for their handlers, and 3 behind dead letters, until you "} {
+	for _, want := range []string{"ann has paused the group: the index is down; ", "done: 30 past events, of which 27 are waiting for their handlers and 3 are blocked by dead letters until you "} {
 		if !strings.Contains(out, want) {
 			t.Errorf("the command does not say %q", want)
 		}

@@ -23,32 +23,32 @@ type bridgeFlags struct {
 func bridgeCommand() *cobra.Command {
 	f := new(bridgeFlags)
 	c := &cobra.Command{
-		Use: "bridge", Short: "Move messages from an SQS queue to a topic, so that several groups can receive them", Args: usage(cobra.NoArgs),
-		Long: `Moves messages from another program's FIFO or standard queue to a topic. On SIGINT or SIGTERM it receives no more messages, moves
-those that it already has, and ends. Body, attributes, MessageGroupId and a unique MessageDeduplicationId stay the same, and each
-message group keeps its order. The bridge neither creates nor changes the queue. Several bridges can share one queue.
+		Use: "bridge", Short: "Forward messages from an SQS queue to a topic, so that several groups can consume them", Args: usage(cobra.NoArgs),
+		Long: `Forwards messages from an external producer's FIFO or standard queue to a topic. The body, attributes, MessageGroupId and a unique
+MessageDeduplicationId are preserved, as is the ordering within each message group. The bridge neither creates nor modifies the queue, and
+several bridges can share one queue. On SIGINT or SIGTERM it stops receiving, forwards the messages it has already received, and exits.
 
-The topic is the SNS FIFO topic <topic>.fifo, which sends each message to the queues of all groups. Subscribe the groups first:
-SNS keeps no messages for a group that subscribes later. With --group the bridge sends directly to the queue of that one group.
+The destination is the SNS FIFO topic <topic>.fifo, which fans out to the queues of all groups. Subscribe the groups first, because SNS does
+not retain messages for later subscribers. With --group, the bridge sends directly to that group's queue instead.
 
-If the topic refuses a message, the bridge logs an error and tries again later. Later messages of its message group wait.
+If the topic rejects a message, the bridge logs an error and retries later. Later messages in the same message group are blocked meanwhile.
 
-Credentials come from the AWS SDK's standard chain: environment, shared files, the machine's role. The bridge must be allowed to
-read the attributes of the queue, to receive and delete its messages and change their visibility, and to publish to the topic.`,
+Credentials come from the AWS SDK's default chain: environment, shared files, instance role. The bridge needs permission to read the
+queue's attributes, to receive and delete its messages and change their visibility, and to publish to the topic.`,
 		Example: "  seambus bridge --queue orders.fifo --deduplication-ids unique --topic orders --region eu-central-1",
 		RunE:    f.run,
 	}
-	c.Flags().StringVar(&f.queue, "queue", "", "name or URL of the queue to move from")
-	c.Flags().StringVar(&f.topic, "topic", "", "name of the topic to move to")
-	c.Flags().StringVar(&f.group, "group", "", "send to the queue of this one group, <topic>_<group>.fifo, without SNS")
+	c.Flags().StringVar(&f.queue, "queue", "", "name or URL of the source queue")
+	c.Flags().StringVar(&f.topic, "topic", "", "destination topic")
+	c.Flags().StringVar(&f.group, "group", "", "send directly to this group's queue, <topic>_<group>.fifo, bypassing SNS")
 	c.Flags().StringVar(&f.toQueue, "to-queue", "", "with --group: name or URL of the group's queue, if it is not <topic>_<group>.fifo")
-	c.Flags().StringVar(&f.region, "region", "", "AWS region; by default from the AWS SDK's standard chain")
-	c.Flags().StringVar(&f.endpoint, "endpoint", "", "URL of SQS and SNS, for emulators and private endpoints; by default the region's")
-	c.Flags().DurationVar(&f.lease, "lease", sqs.Driver().(*sqs.Settings).Lease, "how long the messages of a killed bridge stay invisible to other readers")
-	c.Flags().StringVar(&f.ids, "deduplication-ids", "", "required for a FIFO queue: unique if each event has its own deduplication id, or reused to replace it with the message id")
+	c.Flags().StringVar(&f.region, "region", "", "AWS region (default: from the AWS SDK's default chain)")
+	c.Flags().StringVar(&f.endpoint, "endpoint", "", "SQS and SNS endpoint URL, for emulators and private endpoints (default: the region's endpoint)")
+	c.Flags().DurationVar(&f.lease, "lease", sqs.Driver().(*sqs.Settings).Lease, "visibility timeout: how long messages stay invisible to other consumers if the bridge is killed")
+	c.Flags().StringVar(&f.ids, "deduplication-ids", "", "required for a FIFO queue: unique if each event has its own deduplication ID, or reused to replace it with the message ID")
 	c.Flags().BoolVar(&f.create, "create", false, "create the topic, or with --group its queue, if it does not exist")
-	c.Flags().BoolVar(&f.filter, "allow-filter", false, "also move messages that SNS withholds from subscriptions with a filter, because an attribute has a quote or a backslash")
-	c.Flags().BoolVar(&f.nativeRedrive, "allow-native-redrive", false, "accept a queue with a redrive policy of fewer than 1000 receives, although SQS may then break the order")
+	c.Flags().BoolVar(&f.filter, "allow-filter", false, "also forward messages that SNS withholds from filtered subscriptions because an attribute contains a quote or backslash")
+	c.Flags().BoolVar(&f.nativeRedrive, "allow-native-redrive", false, "accept a queue whose redrive policy allows fewer than 1000 receives, although SQS may then break ordering")
 	return c
 }
 
@@ -56,18 +56,18 @@ read the attributes of the queue, to receive and delete its messages and change 
 func (f *bridgeFlags) check() error {
 	var errs []error
 	if f.queue == "" {
-		errs = append(errs, errors.New("--queue is empty, want the name or URL of the queue to move from"))
+		errs = append(errs, errors.New("--queue is empty, want the name or URL of the source queue"))
 	}
 	if err := topicnames.Check("--topic", f.topic); err != nil {
 		errs = append(errs, err)
 	}
 	if f.toQueue != "" && f.group == "" {
-		errs = append(errs, errors.New("--to-queue needs --group: name the group that reads this queue"))
+		errs = append(errs, errors.New("--to-queue requires --group: specify the group that consumes this queue"))
 	}
 	required := strings.HasSuffix(f.queue, ".fifo")
 	if (required || f.ids != "") && f.ids != "unique" && f.ids != "reused" {
-		errs = append(errs, fmt.Errorf("--deduplication-ids is %.40q, want unique if each event has its own deduplication id, "+
-			"or reused if a new event may have an earlier one", f.ids))
+		errs = append(errs, fmt.Errorf("--deduplication-ids is %.40q, want unique if each event has its own deduplication ID, "+
+			"or reused if a new event may reuse an earlier one", f.ids))
 	}
 	if f.group != "" {
 		if err := topicnames.Check("--group", f.group); err != nil {

@@ -27,7 +27,7 @@ func TestBridgeNamesWhatIsWrong(t *testing.T) {
 	if code != exitUsage {
 		t.Errorf("exit %d, want %d", code, exitUsage)
 	}
-	for _, word := range []string{"--queue", `"Not A Topic"`, "--to-queue needs --group"} {
+	for _, word := range []string{"--queue", `"Not A Topic"`, "--to-queue requires --group"} {
 		if !strings.Contains(errOut, word) {
 			t.Errorf("lacks %q: %s", word, errOut)
 		}

@@ -75,7 +75,7 @@ func openDatabase(ctx context.Context, file string, cfg *config.Config, name str
 		name = names[0]
 	}
 	if !slices.Contains(names, name) {
-		return nil, fmt.Errorf("%s has no database %q: name one of %q", file, name, names)
+		return nil, fmt.Errorf("%s has no database %q: choose one of %q", file, name, names)
 	}
 	p, err := (&connection{config: file}).configured(cfg, name)
 	if err == nil && mustExist {

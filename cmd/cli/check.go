@@ -16,7 +16,7 @@ import (
 )
 
 // errWrong is the error of `check` after it has printed problems.
-var errWrong = errors.New("the configuration has problems")
+var errWrong = errors.New("the config file has problems")
 
 type checkFlags struct {
 	configFlags
@@ -31,35 +31,39 @@ func checkCommand(own ownDrivers) *cobra.Command {
 	f := new(checkFlags)
 	f.own = own
 	c := &cobra.Command{
-		Use: "check", Short: "Check a configuration, its databases and its broker, and change nothing", Args: usage(cobra.NoArgs),
-		Long: `Reads a configuration as a service would, with the same environment variables, and checks it: Do databases and broker answer? Are the
-tables migrated? Do topics and queues exist? Are the permissions on them sufficient, and the limits of the servers high enough? Are ids kept
-for as long as the broker may deliver an event again? The command prints all problems at once, each with file, line and remedy. It never
-prints secrets.
+		Use: "check", Short: "Validate a config file and check its databases and broker (read-only)", Args: usage(cobra.NoArgs),
+		Long: `Loads a config file as the service would, with the same environment variables, and checks that:
 
-The command does not see your code. It checks the topics that the file names, and those in the latest 1,000 rows of each outbox. So it
-misses a topic that is in neither place. The program itself checks at its start that it has a handler for each subscription.
-A transport whose driver is not in this command is "unknown", unless its name looks like a misspelling of a known one.
+  - the databases and the broker are reachable, and their limits are high enough
+  - the tables are migrated
+  - topics and queues exist, and the permissions on them are sufficient
+  - event IDs are retained for as long as the broker can redeliver an event
 
-With several --config the command also compares the services: A topic and group must have one inbox, each subscription must get what the
-given producers publish, and all pools on one server must fit into its limits. What it cannot compare is "unknown", and is not a problem.
+All problems are reported at once, each with its file, line and fix. Secrets are never printed.
 
-A missing topic or queue that the service may create is a warning, because it is normal before the first start.
+The command cannot see your code, so it checks only the topics in the config file and in the latest 1,000 rows of each outbox. The service
+itself verifies at startup that it has a handler for each subscription. A transport whose driver is not built into this CLI is reported as
+"unknown", unless its name looks like a misspelling of a known one.
 
-Warnings do not prevent the start. For example, a variable that begins with SEAMBUS_ and sets no key may belong to the program, and a group
-of the transport sql that no process runs may belong to a service that starts next.
+With several --config flags, the command also compares the services: each topic and group must use a single inbox, each subscription must
+receive what the given producers publish, and the connection pools on each server must fit within its limits. Anything that cannot be
+compared is reported as "unknown" and does not count as a problem.
 
-The exit code is 0 if there are no problems, also with warnings, 6 if there are some, and 2 if there was no configuration to check.`,
+Warnings do not prevent startup. For example, a missing topic or queue that the service may create is normal before its first run, a
+SEAMBUS_ variable that matches no setting may belong to the application, and a group on the sql transport that has no running process may
+belong to a service that is about to start.
+
+Exit codes: 0 no problems (there may be warnings), 2 no config file to check, 6 problems found.`,
 		Example: "  seambus check --config seambus.yaml\n  seambus check --config seambus.yaml --offline --json\n  seambus check --config shop.yaml --config billing.yaml",
 		RunE: func(c *cobra.Command, _ []string) error {
 			return f.run(c.Context(), c.OutOrStdout(), valuesOf(c, "config"))
 		},
 	}
-	c.Flags().StringVar(&f.file, "config", "", "the configuration `FILE`")
-	c.Flags().Var(&f.set, "set", "set a key of the configuration, for example transport=memory")
-	c.Flags().BoolVar(&f.offline, "offline", false, "check only the file, and connect to nothing")
+	c.Flags().StringVar(&f.file, "config", "", "the config `FILE`")
+	c.Flags().Var(&f.set, "set", "override a setting, for example transport=memory")
+	c.Flags().BoolVar(&f.offline, "offline", false, "validate only the config file, without connecting to anything")
 	c.Flags().BoolVar(&f.asJSON, "json", false, "print JSON")
-	c.Flags().DurationVar(&f.timeout, "timeout", 20*time.Second, "time limit for databases and broker together")
+	c.Flags().DurationVar(&f.timeout, "timeout", 20*time.Second, "total timeout for the database and broker checks")
 	return c
 }
 

@@ -18,9 +18,9 @@ import (
 // completionCommand replaces cobra's own, which has no examples and succeeds for a misspelt shell.
 func completionCommand() *cobra.Command {
 	return &cobra.Command{
-		Use: "completion bash|zsh|fish|powershell", Short: "Print the script with which a shell completes commands, flags, groups and topics",
-		Long: `Prints the script with which a shell completes commands, flags, groups and topics. The names come from the files that --config names
-earlier in the line. Completion connects to nothing, and needs no variables.`,
+		Use: "completion bash|zsh|fish|powershell", Short: "Generate a shell completion script",
+		Long: `Prints a script that completes commands, flags, groups and topics. Group and topic names come from the config files that appear earlier on
+the command line. Completion opens no connections and requires no environment variables.`,
 		Example:   "  source <(seambus completion bash)\n  seambus completion fish >~/.config/fish/completions/seambus.fish",
 		ValidArgs: []string{"bash", "zsh", "fish", "powershell"},
 		Args:      usage(cobra.MatchAll(cobra.ExactArgs(1), cobra.OnlyValidArgs)),

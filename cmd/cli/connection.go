@@ -45,18 +45,18 @@ type connection struct {
 }
 
 func (f *connection) bind(flags *pflag.FlagSet) {
-	flags.StringVar(&f.config, "config", "", "take database, dialect and table prefix from this configuration `FILE`")
+	flags.StringVar(&f.config, "config", "", "read the database, dialect and table prefix from this config `FILE`")
 	f.bindSource(flags)
 }
 
 // bindSource binds the flags that name a database without a configuration.
 func (f *connection) bindSource(flags *pflag.FlagSet) {
-	flags.StringVar(&f.dialect, "dialect", "", "postgres, mysql (MariaDB too) or sqlite (default: detected from the data source name)")
-	flags.StringVar(&f.dsnEnv, "dsn-env", "SEAMBUS_DSN", "environment variable with the data source name, in the Go driver's form; there is no flag for the name itself, because other users could read its password")
+	flags.StringVar(&f.dialect, "dialect", "", "postgres, mysql (also for MariaDB) or sqlite (default: detected from the DSN)")
+	flags.StringVar(&f.dsnEnv, "dsn-env", "SEAMBUS_DSN", "environment variable that contains the DSN, in the Go driver's format; a DSN cannot be passed as a flag, because other users could read its password")
 }
 
 // errNoDatabase names every way to choose a database.
-var errNoDatabase = errors.New("no database: name a configuration with --config seambus.yaml, or put a data source name into SEAMBUS_DSN and set --dialect")
+var errNoDatabase = errors.New("no database specified: pass --config seambus.yaml, or set SEAMBUS_DSN to a DSN and pass --dialect")
 
 // place is a database that the user has named.
 type place struct {
@@ -71,7 +71,7 @@ type place struct {
 func (f *connection) given() (place, error) {
 	p := place{where: f.dsnEnv}
 	if !variableName.MatchString(f.dsnEnv) {
-		return p, fmt.Errorf("%w: --dsn-env is not the name of an environment variable; it is not shown, since it may be a data source with its password", errUsage)
+		return p, fmt.Errorf("%w: --dsn-env is not the name of an environment variable; the value is hidden because it may be a DSN with a password", errUsage)
 	}
 	p.source = os.Getenv(f.dsnEnv)
 	if f.dialect == "" && p.source == "" {
@@ -80,20 +80,20 @@ func (f *connection) given() (place, error) {
 	d, err := dialect.Named(cmp.Or(f.dialect, dialectOf(p.source)))
 	switch {
 	case err != nil && f.dialect == "":
-		return p, fmt.Errorf("%w: --dialect is required: %s does not say whether it is postgres, mysql or sqlite", errUsage, f.dsnEnv)
+		return p, fmt.Errorf("%w: --dialect is required: cannot detect from %s whether the database is postgres, mysql or sqlite", errUsage, f.dsnEnv)
 	case err != nil:
 		return p, fmt.Errorf("%w: --dialect: %w", errUsage, err)
 	}
 	p.dialect = d
 	if p.source == "" {
-		return p, fmt.Errorf("%w: environment variable %s is empty: put the data source name there, or name another variable with --dsn-env, or a configuration with --config",
+		return p, fmt.Errorf("%w: environment variable %s is empty: set it to a DSN, choose another variable with --dsn-env, or pass --config",
 			errUsage, f.dsnEnv)
 	}
 	if form := driversForm(p.source); form != "" {
-		return p, fmt.Errorf("%w: %s contains a URL as in a configuration file: write it in the form of the Go driver, %s", errUsage, f.dsnEnv, form)
+		return p, fmt.Errorf("%w: %s contains a URL in config file format: use the Go driver's format, %s", errUsage, f.dsnEnv, form)
 	}
 	if d.Name() == dialect.SQLite && !sqliteFile.MatchString(p.source) && password.MayBeIn(p.source) { // errors would show it as a file's name
-		return p, fmt.Errorf("%w: %s names a server, and not a file of SQLite: correct --dialect", errUsage, f.dsnEnv)
+		return p, fmt.Errorf("%w: %s points to a server, not to a SQLite file: correct --dialect", errUsage, f.dsnEnv)
 	}
 	if path, _, _ := strings.Cut(strings.TrimPrefix(p.source, "file:"), "?"); d.Name() == dialect.SQLite && !strings.Contains(p.source, "mode=memory") {
 		p.file = path
@@ -146,7 +146,7 @@ func (f *connection) load(c *cobra.Command) (*config.Config, error) {
 func (f *connection) refuseFlags(c *cobra.Command, names ...string) error {
 	for _, name := range names {
 		if flag := c.Flags().Lookup(name); flag != nil && flag.Changed {
-			return fmt.Errorf("%w: --%s cannot be used with --config: %s sets it already", errUsage, name, f.config)
+			return fmt.Errorf("%w: --%s cannot be used with --config: %s already specifies it", errUsage, name, f.config)
 		}
 	}
 	return nil
@@ -350,9 +350,9 @@ func (p place) exists() error {
 		return nil
 	}
 	if _, err := dialect.CheckFile(p.file); err != nil {
-		return fmt.Errorf("%w: %s names a file that cannot be created: %w", errUsage, p.where, err)
+		return fmt.Errorf("%w: %s points to a file that cannot be created: %w", errUsage, p.where, err)
 	}
-	return fmt.Errorf("%w: %s names a file that does not exist: %s; to create it, %w", errUsage, p.where, p.file, dbschema.ErrSchema)
+	return fmt.Errorf("%w: %s points to a file that does not exist: %s; to create it, %w", errUsage, p.where, p.file, dbschema.ErrSchema)
 }
 
 // with runs fn on the database.
@@ -393,9 +393,9 @@ func (f *connection) inbox(c *cobra.Command) (place, error) {
 		return place{}, err
 	}
 	if cfg.Inbox == nil {
-		remedy := "use the configuration of the group's service"
+		remedy := "pass the config file of the group's service"
 		if c.Parent().Name() == "deadletter" {
-			remedy = "dead letters are on the dead-letter topics"
+			remedy = "its dead letters are on the dead-letter topics"
 		}
 		return place{}, noTablesError{fmt.Errorf("%w: %s has no inbox: %s", errUsage, f.config, remedy)}
 	}

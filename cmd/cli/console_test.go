@@ -163,12 +163,12 @@ func TestConsoleRefusesAnAddressForAllWithoutALogin(t *testing.T) {
 		t.Fatal(err)
 	}
 	for want, args := range map[string][]string{
-		"can be reached from other machines: add --password-file or --user-header": {"--listen", "0.0.0.0:0"},
-		`--trace-url is "ftp://t/{trace_id}", want an http or https URL`:           {"--trace-url", "ftp://t/{trace_id}"},
+		"is reachable from other hosts: add --password-file or --user-header": {"--listen", "0.0.0.0:0"},
+		`--trace-url is "ftp://t/{trace_id}", want an http or https URL`:      {"--trace-url", "ftp://t/{trace_id}"},
 		"choose one of":                      {"--password-file", bad, "--user-header", "X"},
 		"line 1 is not name:hash":            {"--password-file", bad},
 		"--show-payloads and --no-payloads":  {"--show-payloads", "--no-payloads"},
-		"--changers needs users":             {"--changers", "ann"},
+		"--changers requires authentication": {"--changers", "ann"},
 		`--listen is "8085", want host:port`: {"--listen", "8085", "--user-header", "X"},
 	} {
 		if code, _, errOut := call(t, append([]string{"console"}, args...)...); code != exitUsage || !strings.Contains(errOut, want) || strings.Contains(errOut, "secret") {

@@ -11,12 +11,12 @@ import (
 )
 
 func contractCommand() *cobra.Command {
-	c := &cobra.Command{Use: "contract", Short: "Compare the contracts of topics", Args: usage(cobra.NoArgs)}
+	c := &cobra.Command{Use: "contract", Short: "Compare topic contracts", Args: usage(cobra.NoArgs)}
 	var asJSON bool
 	diff := &cobra.Command{
-		Use: "diff OLD NEW", Short: "List the changes between two contracts, and whether they break anything", Args: usage(cobra.ExactArgs(2)),
-		Long: `Compares two contract files, or two directories of them. bustest.Contract writes these files. Use this command if another repository has one of the
-contracts. The exit code is 5 if a change breaks deployed programs or events in transit.`,
+		Use: "diff OLD NEW", Short: "List the changes between two contracts and flag breaking ones", Args: usage(cobra.ExactArgs(2)),
+		Long: `Compares two contract files, or two directories of them, as written by bustest.Contract. Use this command when one of the contracts is in
+another repository. The exit code is 5 if a change breaks deployed programs or events in transit.`,
 		Example: `  git show main:contracts/orders.json >/tmp/orders.json
   seambus contract diff /tmp/orders.json contracts/orders.json`,
 		RunE: func(c *cobra.Command, args []string) error {

@@ -21,10 +21,10 @@ import (
 	"github.com/seambus/seambus/transport"
 )
 
-const repairNote = "warn   topic %s was in use before, so %s may have lost events. Run `seambus verify --repair` with the files of all " +
-	"services, before later events overtake the lost ones: see docs/operations/restore.md#the-broker-has-lost-its-data\n"
+const repairNote = "warn   topic %s was in use before, so %s may have lost events. Run `seambus verify --repair` with the config files of all " +
+	"services before later events are handled ahead of the lost ones: see docs/operations/restore.md#the-broker-has-lost-its-data\n"
 
-const doubtNote = "warn   %s: it is unknown whether these parts are new; if they were deleted, run `seambus verify`: %s\n"
+const doubtNote = "warn   %s: cannot tell whether these resources are new; if they were deleted, run `seambus verify`: %s\n"
 
 type createFlags struct {
 	files   fileList
@@ -38,40 +38,39 @@ type createFlags struct {
 func createCommand(own ownDrivers) *cobra.Command {
 	f := &createFlags{own: own}
 	c := &cobra.Command{
-		Use: "create", Short: "Create the missing topics, queues and subscriptions of configurations", Args: usage(cobra.NoArgs),
-		Long: `Creates on each broker what the files name and the broker lacks, and prints what it has done. The files need no key create, so the
-services can run without permission to create. Run the command with credentials that have this permission. It receives no event and moves no
-group's position, and a second run changes nothing.
+		Use: "create", Short: "Create missing topics, queues and subscriptions on the broker", Args: usage(cobra.NoArgs),
+		Long: `Creates the broker resources that the config files refer to, and prints what it did. Run it with credentials that may create resources, so
+that the services need neither that permission nor the create setting. It consumes no events, moves no group's position, and is idempotent.
 
-The command knows only what the files name: subscriptions, their topics for dead letters, the keys of topics, required_topics on Kafka, and
-queues and fanout_topics on SQS. On Kafka and NATS, new topics get the settings under create, or the defaults; see the example with --set.
-With alter: true on SQS, the command also corrects existing queues and subscriptions.
+The command knows only what the config files list: subscriptions, their dead-letter topics, the entries under topics, required_topics on
+Kafka, and queues and fanout_topics on SQS. On Kafka and NATS, new topics use the settings under create, or the defaults; see the example
+with --set. With alter: true on SQS, it also corrects existing queues and subscriptions.
 
-Behind SNS, a queue gets only the events that are published after its subscription. So run the command before any relay publishes, and
-name the files of all consumers.
+With SNS, a queue receives only events that are published after it is subscribed. Run the command with the config files of all consumers
+before any relay publishes.
 
-The command does not bring back the events of a deleted topic, queue, binding or subscription. If it creates a part that an inbox or an
-outbox of the files has used on that transport, it warns. Then run seambus verify --repair.
+Recreating a deleted topic, queue, binding or subscription does not restore its events. The command warns if it creates a resource that one
+of the inboxes or outboxes has used before on that transport. In that case, run seambus verify --repair.
 
-With --dry-run the command only prints what it would create or change, with the broker's names for the settings. It lists a part that
-several files need once for each file.
+With --dry-run, it only prints what it would create or change, using the broker's own setting names. A resource that several config files
+need is listed once for each.
 
-The exit code is 0 if everything exists now or the dry run is complete, 1 if something could not be created or read, and 2 if a file is invalid.`,
+Exit codes: 0 all resources exist or the dry run is complete, 1 a resource could not be created or read, 2 a config file is invalid.`,
 		Example: "  seambus create --config shop.yaml --config billing.yaml\n  seambus create --config billing.yaml --set transport.kafka.create.partitions=12\n" +
 			"  seambus create --config billing.yaml --dry-run --json",
 		RunE: func(c *cobra.Command, _ []string) error { return f.run(c.Context(), c.OutOrStdout(), c.ErrOrStderr()) },
 	}
-	c.Flags().Var(&f.files, "config", "a service's configuration `FILE`; repeat the flag for each service")
-	c.Flags().Var(&f.set, "set", "set a key in each configuration, for example transport.nats.create.replicas=3")
-	c.Flags().DurationVar(&f.timeout, "timeout", 2*time.Minute, "time limit for each file")
-	c.Flags().BoolVar(&f.dryRun, "dry-run", false, "print what would be created, and create nothing")
-	c.Flags().BoolVar(&f.asJSON, "json", false, "with --dry-run: print a list in JSON")
+	c.Flags().Var(&f.files, "config", "a service's config `FILE`; may be repeated")
+	c.Flags().Var(&f.set, "set", "override a setting in each config file, for example transport.nats.create.replicas=3")
+	c.Flags().DurationVar(&f.timeout, "timeout", 2*time.Minute, "timeout per config file")
+	c.Flags().BoolVar(&f.dryRun, "dry-run", false, "print what would be created, without creating it")
+	c.Flags().BoolVar(&f.asJSON, "json", false, "with --dry-run: print JSON")
 	return c
 }
 
 func (f *createFlags) run(ctx context.Context, out, errOut io.Writer) error {
 	if f.asJSON && !f.dryRun {
-		return fmt.Errorf("%w: --json needs --dry-run", errUsage)
+		return fmt.Errorf("%w: --json requires --dry-run", errUsage)
 	}
 	if len(f.files) == 0 {
 		return fmt.Errorf("%w: --config FILE is required", errUsage)
@@ -103,7 +102,7 @@ func (f *createFlags) run(ctx context.Context, out, errOut io.Writer) error {
 		f.warnOfLosses(ctx, out, before, changes)
 	}
 	if !named { // a producer's file need not name a topic, because those of its consumers do
-		sayf(out, "warn   no topic is named, so nothing was created: list the subscriptions, or add the files of the consumers\n")
+		sayf(out, "warn   no config file lists a topic, so nothing was created: list the subscriptions, or add the consumers' config files\n")
 	}
 	return errors.Join(errs...)
 }
@@ -144,7 +143,7 @@ func (f *createFlags) plan(ctx context.Context, out, errOut io.Writer, configs [
 	}
 	end := counted(len(all), "change") + " planned"
 	if failed != nil {
-		end += ", not complete"
+		end += ", incomplete"
 	}
 	_, err := fmt.Fprintf(out, "%s; nothing was changed\n", end)
 	return errors.Join(failed, err)
@@ -188,7 +187,7 @@ func (f *createFlags) create(ctx context.Context, out io.Writer, file string, cf
 		end += ", others unknown"
 	}
 	if failed != nil {
-		end += ", not complete"
+		end += ", incomplete"
 	}
 	_, err := fmt.Fprintf(out, "%s: %s\n", file, end)
 	return found, errors.Join(failed, err)

@@ -270,13 +270,13 @@ func TestCreateSaysWhatItCouldNotDo(t *testing.T) {
 	good := billingFile(t, onSQL)
 	printsAll(t, exitUsage, []string{"create", "--config", good, "--config", billingFile(t, "transport: memroy")}, "memroy")
 	if _, err := os.Stat(db); err == nil {
-		t.Error("wrong usage has created the database")
+		t.Error("invalid usage has created the database")
 	}
 
 	var out strings.Builder
 	code := run(t.Context(), []string{"create", "--config", billingFile(t, "transport: pigeon://roof"), "--config", good}, &out, &out,
 		func() transport.Settings { return new(pigeon) })
-	for _, want := range []string{"the driver of pigeon cannot create", "0 changes, not complete", "migrated the tables", "created topic orders\n"} {
+	for _, want := range []string{"the driver of pigeon cannot create", "0 changes, incomplete", "migrated the tables", "created topic orders\n"} {
 		if code != exitFailed || !strings.Contains(out.String(), want) {
 			t.Errorf("exit code %d, want %q in\n%s", code, want, &out)
 		}
@@ -284,7 +284,7 @@ func TestCreateSaysWhatItCouldNotDo(t *testing.T) {
 
 	producer := filepath.Join(t.TempDir(), "shop.yaml")
 	succeeds(t, os.WriteFile(producer, []byte("version: 1\n"+onSQL), 0o600))
-	printsAll(t, exitOK, []string{"create", "--config", producer}, "no topic is named")
+	printsAll(t, exitOK, []string{"create", "--config", producer}, "no config file lists a topic")
 	if out := printsAll(t, exitOK, []string{"create", "--config", producer, "--config", good}, "shop.yaml: 0 changes"); strings.Contains(out, "warn") {
 		t.Errorf("with the consumer's file:\n%s", out)
 	}
@@ -296,7 +296,7 @@ func TestDryRunCreatesNoFileAndPrintsNoIncompleteJSON(t *testing.T) {
 	db := filepath.Join(t.TempDir(), "main.db")
 	good := billingFile(t, "transport: sql://main\ndatabases: {main: {url: \"sqlite://"+db+"\"}}")
 	printsAll(t, exitOK, []string{"create", "--dry-run", "--config", good}, "would create group orders/billing on sql", "4 changes planned")
-	printsAll(t, exitUsage, []string{"create", "--json", "--config", good}, "--json needs --dry-run")
+	printsAll(t, exitUsage, []string{"create", "--json", "--config", good}, "--json requires --dry-run")
 	if _, err := os.Stat(db); err == nil {
 		t.Error("the dry run has created the database")
 	}

@@ -19,8 +19,8 @@ var listedStates = []string{inbox.StateDead, inbox.StateHeld, inbox.StateWaiting
 // bindSelection adds the flags that only these commands have for their selection.
 func (f *letterFlags) bindSelection(list, export, redrive, discard *cobra.Command) {
 	for _, c := range []*cobra.Command{list, export, redrive, discard} {
-		c.Flags().StringVar(&f.filter.Error, "error", "", "only if the error contains this text; it has no wildcards, and the case of A to Z is ignored")
-		c.Flags().Int64SliceVar(&f.sequences, "seq", nil, "only these `numbers` of the column SEQ, separated by commas")
+		c.Flags().StringVar(&f.filter.Error, "error", "", "only events whose error contains this text (no wildcards; ignores ASCII case)")
+		c.Flags().Int64SliceVar(&f.sequences, "seq", nil, "only these comma-separated `numbers` from the SEQ column")
 		run := c.RunE
 		c.RunE = func(c *cobra.Command, args []string) error {
 			if err := f.checkSelection(c); err != nil {
@@ -30,14 +30,14 @@ func (f *letterFlags) bindSelection(list, export, redrive, discard *cobra.Comman
 		}
 	}
 	for _, c := range []*cobra.Command{list, export} {
-		c.Flags().BoolVar(&f.order.Stale, "stale", false, "stale events instead: they were not handled, because a later version of their key came first")
-		c.Flags().StringVar(&f.filter.State, "state", "", "events in this state instead: discarded, held (behind another event of their key), or waiting (held or ready)")
+		c.Flags().BoolVar(&f.order.Stale, "stale", false, "select stale events instead, which were skipped because a later version with the same key was handled first")
+		c.Flags().StringVar(&f.filter.State, "state", "", "select events in this state instead: discarded, held (blocked by an earlier event with the same key), or waiting (held or ready)")
 	}
 	for _, c := range []*cobra.Command{export, redrive, discard} {
-		c.Flags().IntVar(&f.first, "first", 0, "only this number of the selected letters, oldest first")
+		c.Flags().IntVar(&f.first, "first", 0, "only this many of the selected dead letters, oldest first")
 	}
 	for _, c := range []*cobra.Command{redrive, discard} {
-		c.Flags().StringVar(&f.seal, "confirm", "", "the `seal` that --dry-run has printed: take exactly the letters that it has shown, or fail")
+		c.Flags().StringVar(&f.seal, "confirm", "", "confirmation `token` from --dry-run: affect exactly the previewed dead letters, or fail")
 	}
 }
 
@@ -46,7 +46,7 @@ func (f *letterFlags) checkSelection(c *cobra.Command) error {
 	var errs []error
 	for _, name := range []string{"error", "confirm"} {
 		if c.Flags().Changed(name) && c.Flag(name).Value.String() == "" {
-			errs = append(errs, fmt.Errorf("--%s is empty: give a value, or leave the flag out", name))
+			errs = append(errs, fmt.Errorf("--%s is empty: specify a value or omit the flag", name))
 		}
 	}
 	if c.Flags().Changed("first") && f.first < 1 {
@@ -56,10 +56,10 @@ func (f *letterFlags) checkSelection(c *cobra.Command) error {
 		errs = append(errs, fmt.Errorf("--state is %.40q, want one of %s, and no --stale", state, strings.Join(listedStates, ", ")))
 	}
 	if f.erasesAllStates() && (f.first > 0 || f.seal != "") {
-		errs = append(errs, errors.New("--erase with --id or --key also erases stale and discarded events, which --first and --confirm would leave out: remove these two flags"))
+		errs = append(errs, errors.New("--erase with --id or --key also erases stale and discarded events, which --first and --confirm would exclude: omit those two flags"))
 	}
 	if f.order.Stale && f.first > 0 {
-		errs = append(errs, errors.New("--first would take stale events out of the order of their versions: select them with --key instead"))
+		errs = append(errs, errors.New("--first cannot be used with --stale, because it would break the version order: select them with --key instead"))
 	}
 	if c.Flags().Changed("seq") {
 		f.filter = f.filter.Only(f.sequences...)
@@ -84,7 +84,7 @@ func (f *letterFlags) selection(c *cobra.Command, in *inbox.Inbox) (inbox.Select
 	filter.State, filter.Limit = f.state(), f.first
 	found, err := in.Select(c.Context(), filter, f.seal)
 	if errors.Is(err, inbox.ErrChanged) {
-		err = fmt.Errorf("nothing was done: %w; run the command with --dry-run and without --confirm again", err)
+		err = fmt.Errorf("nothing was done: %w; rerun the command with --dry-run instead of --confirm", err)
 	}
 	return found, err
 }
@@ -158,9 +158,9 @@ func (p *preview) print(c *cobra.Command) error {
 		c.Printf("%d with other errors\n", rest)
 	}
 	if p.Behind > 0 {
-		c.Printf("events that wait behind them and will go on: %d\n", p.Behind)
+		c.Printf("blocked events that will be released: %d\n", p.Behind)
 	}
 	err := printTable(c.OutOrStdout(), p.First)
-	c.Printf("to take exactly these, replace --dry-run with --confirm %s\n", p.Seal)
+	c.Printf("to confirm exactly these, replace --dry-run with --confirm %s\n", p.Seal)
 	return err
 }

@@ -57,7 +57,7 @@ func TestCommandsTakeTheSelectedLetters(t *testing.T) {
 		seal := func(parts ...string) string {
 			return regexp.MustCompile(`--confirm \S+`).FindString(run(0, discard+"--dry-run", parts...))
 		}
-		old := seal("would discard: 3", "3 of group shipping on orders", `3 with the error: =100% \x1b`, "will go on: 1", "3-1")
+		old := seal("would discard: 3", "3 of group shipping on orders", `3 with the error: =100% \x1b`, "will be released: 1", "3-1")
 		run(0, discard+"--first 1", "done: 1")
 		run(1, discard+old, "nothing was done")
 		run(0, fmt.Sprint(discard, "--seq ", full[1].Sequence), "done: 1")
@@ -78,7 +78,7 @@ func TestCommandsTakeTheSelectedLetters(t *testing.T) {
 		if out := run(0, "discard --by ada --why test --key 5 --erase --dry-run"); strings.Contains(out, "--confirm") {
 			t.Errorf("an erasure has a seal:\n%s", out)
 		}
-		run(exitUsage, "redrive --by ada --why test --stale --first 1", "order of their versions")
+		run(exitUsage, "redrive --by ada --why test --stale --first 1", "version order")
 		run(0, "discard --by ada --why test --first 1", "done: 1")
 		run(exitUsage, "list --state gone", "want one of dead")
 	})

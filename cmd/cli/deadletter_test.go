@@ -210,7 +210,7 @@ func TestRedriveFailsIfEveryLetterIsRefused(t *testing.T) {
 	i.await(1, `SELECT count(*) FROM shipments`)
 	redrive := []string{"deadletter", "redrive", "--all", "--by", "ada", "--why", "warehouse is back"}
 	i.command(exitOK, append(redrive, "--dry-run")...)
-	if out := i.command(exitNoRow, redrive...); !strings.Contains(out, "refused: 41-1") || !strings.Contains(out, "redrive --out-of-order") {
+	if out := i.command(exitNoRow, redrive...); !strings.Contains(out, "refused: 41-1") || !strings.Contains(out, "add --out-of-order") {
 		t.Error("it does not say which letter was refused, and what helps")
 	}
 	i.command(exitOK, append(redrive, "--out-of-order")...)

@@ -21,21 +21,21 @@ func describeCommand(own ownDrivers) *cobra.Command {
 	f := new(describeFlags)
 	f.own = own
 	c := &cobra.Command{
-		Use: "describe", Short: "Show the parts of a configuration and their connections: topics, groups, middleware, tables, queues", Args: usage(cobra.NoArgs),
-		Long: `Shows the parts of a configuration and their connections. The command connects to nothing. It cannot show handlers, or subscriptions that
-are not in the file, because only the program knows them. To see these too, call Stack.Describe or Bus.Describe in the program.`,
+		Use: "describe", Short: "Show the topology of a config file: topics, groups, middleware, tables and queues", Args: usage(cobra.NoArgs),
+		Long: `Shows the components that a config file defines and how they are connected, without opening any connections. Handlers, and subscriptions
+that are not in the file, are known only to the program. To include them, call Stack.Describe or Bus.Describe there.`,
 		Example: "  seambus describe --config seambus.yaml\n  seambus describe --config seambus.yaml --mermaid\n" +
 			"  seambus describe --config seambus.yaml --asyncapi --contracts contracts",
 		RunE: func(c *cobra.Command, _ []string) error { return f.run(c.OutOrStdout()) },
 	}
-	c.Flags().StringVar(&f.file, "config", "", "the configuration `FILE`")
-	c.Flags().Var(&f.set, "set", "set a key of the configuration, for example transport=memory")
+	c.Flags().StringVar(&f.file, "config", "", "the config `FILE`")
+	c.Flags().Var(&f.set, "set", "override a setting, for example transport=memory")
 	c.Flags().BoolVar(&f.asJSON, "json", false, "print JSON")
-	c.Flags().BoolVar(&f.mermaid, "mermaid", false, "print a flowchart in Mermaid's language")
-	c.Flags().BoolVar(&f.asyncAPI, "asyncapi", false, "print an AsyncAPI 3.0 document; needs --contracts")
-	c.Flags().StringVar(&f.contracts, "contracts", "", "the contract file or `DIRECTORY` with the schemas of the topics, as bustest.Contract writes them")
+	c.Flags().BoolVar(&f.mermaid, "mermaid", false, "print a Mermaid flowchart")
+	c.Flags().BoolVar(&f.asyncAPI, "asyncapi", false, "print an AsyncAPI 3.0 document; requires --contracts")
+	c.Flags().StringVar(&f.contracts, "contracts", "", "contract file or `DIRECTORY` with the topics' schemas, as written by bustest.Contract")
 	c.Flags().StringSliceVar(&f.publishes, "publishes", nil,
-		"the `TOPICS` that the service publishes to, for --asyncapi (default: all topics of --contracts that the file does not subscribe to)")
+		"with --asyncapi: the `TOPICS` that the service publishes to (default: all topics in --contracts that it does not subscribe to)")
 	return c
 }
 
@@ -44,9 +44,9 @@ func (f *describeFlags) run(out io.Writer) error {
 	case f.asJSON && f.mermaid || f.asyncAPI && (f.asJSON || f.mermaid):
 		return fmt.Errorf("%w: choose one of --json, --mermaid and --asyncapi", errUsage)
 	case f.asyncAPI != (f.contracts != ""):
-		return fmt.Errorf("%w: --asyncapi and --contracts can only be used together", errUsage)
+		return fmt.Errorf("%w: --asyncapi and --contracts must be used together", errUsage)
 	case len(f.publishes) > 0 && !f.asyncAPI:
-		return fmt.Errorf("%w: --publishes needs --asyncapi", errUsage)
+		return fmt.Errorf("%w: --publishes requires --asyncapi", errUsage)
 	}
 	cfg, err := f.load()
 	if err != nil {

@@ -34,22 +34,23 @@ func drillCommand(own ownDrivers) *cobra.Command {
 	f.config.own = own
 	what := append(drill.Names(), "all")
 	c := &cobra.Command{
-		Use: "drill " + strings.Join(what, "|"), Short: "Cause one failure on purpose, and check that no event is lost or takes effect twice",
-		Long: `Places orders and causes one failure. Each order's event passes through outbox, relay, broker and inbox to a consumer. Then the drill checks in the tables what happened to each order:
+		Use: "drill " + strings.Join(what, "|"), Short: "Inject a failure and check that no event is lost or processed twice",
+		Long: `Places test orders while injecting one failure. Each order's event passes through the outbox, relay, broker and inbox to a consumer, and the
+drill then checks the outcome of each order in the tables.
 
   rollback        orders are rolled back after their events were recorded
   outage          the broker is unavailable while orders are placed
-  relay-crash     the relay is killed between publish and mark
-  consumer-crash  the consumer is killed between commit and acknowledgement
-  handler-outage  a system that the handler calls is down for longer than its retries last
+  relay-crash     the relay is killed after it publishes an event, but before it marks the row
+  consumer-crash  the consumer is killed after its commit, but before its acknowledgment
+  handler-outage  a dependency of the handler is down for longer than the retries last
 
-By default the drill uses a temporary SQLite file. On a server it creates a schema (PostgreSQL) or a database (MySQL,
-MariaDB) named seambus_drill_ and a number, and drops it at the end. It needs permission to do so, and changes nothing else
-on the server. With --dialect sqlite it also uses a temporary file, not the file of the data source.
+By default, and with --dialect sqlite, the drill uses a temporary SQLite file and ignores the DSN. On a database server it creates a schema
+(PostgreSQL) or database (MySQL, MariaDB) named seambus_drill_ plus a number, and drops it afterwards. It needs the privileges to do so, and
+changes nothing else on the server.
 
-By default the broker is in this process. With --config the drill uses the transport of that file, with the topic
-seambus-drill and the group drill. They must exist, or the drill must have permission to create them. On this transport the
-outage is simulated between relay and broker, and a killed consumer is simulated by a missing acknowledgement.
+By default the broker is in-process. With --config, the drill uses that file's transport, with the topic seambus-drill and the group drill.
+Both must exist, or the drill needs permission to create them. The outage is then simulated between the relay and the broker, and a consumer
+crash by omitting the acknowledgment.
 
 The exit code is 5 if a guarantee was broken.`,
 		Args: usage(cobra.MatchAll(cobra.ExactArgs(1), cobra.OnlyValidArgs)), ValidArgs: what,
@@ -57,11 +58,11 @@ The exit code is 5 if a guarantee was broken.`,
 		RunE:    f.run,
 	}
 	f.bindSource(c.Flags())
-	c.Flags().StringVar(&f.config.file, "config", "", "drill on the transport of this configuration `FILE`")
-	c.Flags().Var(&f.config.set, "set", "set a key of the configuration, for example transport=kafka://127.0.0.1:9092")
+	c.Flags().StringVar(&f.config.file, "config", "", "use the transport from this config `FILE`")
+	c.Flags().Var(&f.config.set, "set", "override a setting, for example transport=kafka://127.0.0.1:9092")
 	c.Flags().IntVar(&f.orders, "orders", 500, "number of orders")
-	c.Flags().DurationVar(&f.length, "for", 30*time.Second, "length of an outage; orders are placed during that of the broker, and for half as long before and after it")
-	c.Flags().IntVar(&f.scale, "scale", 1, "divide all times by this number")
+	c.Flags().DurationVar(&f.length, "for", 30*time.Second, "duration of an outage; in the broker outage, orders are also placed for half as long in total before and after it")
+	c.Flags().IntVar(&f.scale, "scale", 1, "speed up the drill by dividing all durations by this number")
 	c.Flags().BoolVar(&f.asJSON, "json", false, "print JSON")
 	return c
 }
@@ -136,7 +137,7 @@ func (f *drillFlags) broker(ctx context.Context) (t transport.Transport, closeAl
 		return nil, nothing, err
 	}
 	if caps := t.Capabilities(); caps.Unordered {
-		err = fmt.Errorf("%w: the drills check the order of each key, but transport %s keeps none: leave out --config", errUsage, caps.Name)
+		err = fmt.Errorf("%w: the drills check per-key ordering, which the %s transport does not guarantee: omit --config", errUsage, caps.Name)
 		return nil, nothing, errors.Join(err, closeAll())
 	}
 	return t, closeAll, nil

@@ -45,7 +45,7 @@ func withoutDrivers(cfg *config.Config) (unknown []config.Problem) {
 		if _, named := cfg.Transports[name]; named {
 			key = "transports." + name
 		}
-		text := "this command has no driver for " + all[name].Name + ", so its settings, its promises and its broker were not checked"
+		text := "this CLI has no driver for " + all[name].Name + ", so its settings, guarantees and broker were not checked"
 		unknown = append(unknown, config.Problem{Key: key, Text: text, Remedy: nodriver.Remedy})
 	}
 	return unknown

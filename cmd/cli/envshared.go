@@ -28,16 +28,16 @@ func (all *services) warnOfVariables(c *cobra.Command, s *loadedService) {
 		}
 	}
 	if names := own.unseenByDrivers(); names != nil {
-		warnOnce(c, fmt.Sprintf("%s sets %s, but drivers read these only from the environment of this command: "+
-			"set them there, or refer to them in the configuration as ${env:NAME}", own.file, strings.Join(names, ", ")))
+		warnOnce(c, fmt.Sprintf("%s sets %s, but drivers read these only from the CLI's own environment: "+
+			"set them there, or reference them in the config file as ${env:NAME}", own.file, strings.Join(names, ", ")))
 	}
 	s.borrowed = s.borrowedWith(own)
 	for _, other := range all.loaded {
 		sameService := other.file == s.file || s.config.Service != "" && other.config.Service == s.config.Service
 		i := slices.IndexFunc(s.borrowed, func(b borrowed) bool { return slices.Contains(other.borrowed, b) })
 		if i >= 0 && !sameService {
-			warnOnce(c, fmt.Sprintf("%s and %s both take their database from %s, so the same database is read for both. "+
-				"If each service has its own, give each file its variables: --config FILE%sFILE.env", other.file, s.file, s.borrowed[i].from, envMark))
+			warnOnce(c, fmt.Sprintf("%s and %s both read their database address from %s, so the same database is used for both. "+
+				"If each service has its own, pass a .env file for each: --config FILE%sFILE.env", other.file, s.file, s.borrowed[i].from, envMark))
 			return
 		}
 	}

@@ -15,8 +15,8 @@ import (
 )
 
 var (
-	errKept         = errors.New("not everything is erased")
-	errEraseUnknown = errors.New("it is unknown whether everything is erased")
+	errKept         = errors.New("some data was not erased")
+	errEraseUnknown = errors.New("could not verify that all data was erased")
 )
 
 type eraseFlags struct {
@@ -29,33 +29,33 @@ type eraseFlags struct {
 func eraseCommand(own ownDrivers) *cobra.Command {
 	f := &eraseFlags{own: own}
 	c := &cobra.Command{
-		Use: "erase", Short: "Erase the content of events in all tables of Seambus", Args: usage(cobra.NoArgs),
-		Long: `Removes payloads, headers, error texts and saga states permanently. Ids, keys, types and times stay. Name the configurations of the producers
-and of the consumers; they may be running. Events that are not handled yet are only listed, unless you add --unhandled. You can repeat the command.
-Groups skip an erased event, even after a replay, a backfill or a repair. For a group that you add later, repeat the command.
+		Use: "erase", Short: "Permanently erase event content from all Seambus tables", Args: usage(cobra.NoArgs),
+		Long: `Permanently removes payloads, headers, error messages and saga state. IDs, keys, types and timestamps remain. Pass the config files of all
+producers and consumers, which can keep running. The command is safe to rerun. Groups skip an erased event even after a replay, backfill or
+repair, but if you add a group later, rerun the command for it.
 
-Unhandled are unpublished, waiting and missing events, dead letters, unfinished saga instances, events that a group may still get from the
-broker, and messages that a plain Watermill router has not yet published. With --unhandled they count as discarded. An event that becomes
-unhandled while the command runs is reported as kept, although it may already be erased in some tables.
+Unhandled data is only listed unless you add --unhandled, which discards it. It includes unpublished, waiting and missing events, dead
+letters, unfinished saga instances, events that a group may still receive from the broker, and messages that a standalone Watermill router has
+not yet published. An event that becomes unhandled while the command runs is reported as kept, although some tables may already be erased.
 
-The command changes only the tables of Seambus. It does not reach copies on Kafka or other external brokers, in backups or in logs, nor old
-versions of rows in the database's files, data in another event's error text, or the reasons given for commands about many events.
-If events that were published without an outbox still wait on SQS, repeat the command when the groups have caught up.
+Only the Seambus tables are changed. The command does not erase copies on Kafka or other external brokers, in backups or logs, or in old row
+versions in the database's files. It also misses data quoted in another event's error message, and the reasons entered for bulk operations.
+If events that were published without an outbox are still waiting on SQS, rerun the command after the groups have caught up.
 
-Exit codes: 0 erased, 4 nothing was found, 5 something is kept, 7 something could not be checked.`,
+Exit codes: 0 erased, 4 nothing found, 5 some data was kept, 7 something could not be checked.`,
 		Example: `  seambus erase --key customer-41 --config shop.yaml --config billing.yaml --dry-run
   seambus erase --key customer-41 --config shop.yaml --config billing.yaml --by ada --why "request 2291"`,
 		RunE: f.run,
 	}
 	flags := c.Flags()
-	flags.StringArrayVar(&f.files, "config", nil, "configuration `FILE` of a service; repeat it for each producer and consumer"+envHelp)
-	flags.StringArrayVar(&f.order.Keys, "key", nil, "all events of this partition key, and the saga instances with this id; may be repeated")
-	flags.StringArrayVar(&f.order.IDs, "id", nil, "the event with this id; may be repeated")
+	flags.StringArrayVar(&f.files, "config", nil, "config `FILE` of a service; repeat for each producer and consumer"+envHelp)
+	flags.StringArrayVar(&f.order.Keys, "key", nil, "erase all events with this partition key, and the saga instances with this ID; may be repeated")
+	flags.StringArrayVar(&f.order.IDs, "id", nil, "erase the event with this ID; may be repeated")
 	flags.StringArrayVar(&f.order.Topics, "topic", nil, "only events of this topic and their dead letters, and no saga instances; may be repeated")
-	flags.BoolVar(&f.order.Unhandled, "unhandled", false, "also erase unhandled events and unfinished sagas; their work then never happens")
-	flags.BoolVar(&f.order.DryRun, "dry-run", false, "list the events and change nothing")
-	flags.StringVar(&f.order.By, "by", "", "who you are, for the audit")
-	flags.StringVar(&f.order.Why, "why", "", "the reason, for the audit; without personal data")
+	flags.BoolVar(&f.order.Unhandled, "unhandled", false, "also erase unhandled events and unfinished sagas, which are then never processed")
+	flags.BoolVar(&f.order.DryRun, "dry-run", false, "list the events without erasing them")
+	flags.StringVar(&f.order.By, "by", "", "your name, for the audit log")
+	flags.StringVar(&f.order.Why, "why", "", "reason, for the audit log; do not include personal data")
 	flags.BoolVar(&f.json, "json", false, "print JSON")
 	return c
 }
@@ -90,13 +90,13 @@ func (f *eraseFlags) run(c *cobra.Command, _ []string) (err error) {
 func (f *eraseFlags) check() error {
 	var errs []error
 	if len(f.files) == 0 {
-		errs = append(errs, errors.New("--config FILE is required, for each producer and consumer"))
+		errs = append(errs, errors.New("--config FILE is required for each producer and consumer"))
 	}
 	if len(f.order.Keys)+len(f.order.IDs) == 0 {
 		errs = append(errs, errors.New("--key or --id is required"))
 	}
 	if slices.Contains(slices.Concat(f.order.Keys, f.order.IDs, f.order.Topics), "") {
-		errs = append(errs, errors.New("--key, --id or --topic is empty: give a value"))
+		errs = append(errs, errors.New("--key, --id or --topic is empty: specify a value"))
 	}
 	if !f.order.DryRun && !dialect.Signed(f.order.By, f.order.Why) {
 		errs = append(errs, errAudit)
@@ -163,14 +163,14 @@ func (f *eraseFlags) print(out io.Writer, r *erase.Report) error {
 func (f *eraseFlags) verdict(r *erase.Report) error {
 	switch kept := slices.ContainsFunc(r.Items, func(it erase.Item) bool { return it.Result == erase.Kept }); {
 	case kept && !f.order.Unhandled:
-		return fmt.Errorf("%w: repeat the command when the events are handled, or add --unhandled to give them up; "+
-			"if a group will not run again, list it under retired in its configuration", errKept)
+		return fmt.Errorf("%w: rerun the command after the events are handled, or add --unhandled to discard them; "+
+			"if a group will not run again, list it under retired in its config file", errKept)
 	case kept:
 		return errKept
 	case len(r.Doubts) > 0:
 		return errEraseUnknown
 	case len(r.Items) == 0:
-		return fmt.Errorf("key or id: %w: these services have no record of it; what their brokers have is unknown", errUnknownEvent)
+		return fmt.Errorf("key or ID: %w: these services have no record of it; copies on their brokers were not checked", errUnknownEvent)
 	}
 	return nil
 }

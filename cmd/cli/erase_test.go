@@ -46,7 +46,7 @@ func TestTraceShowsSagaInstances(t *testing.T) {
 	t.Parallel()
 	const billing = " --config billing.yaml"
 	r := newRunbook(t, "no section")
-	r.run("trace --sagas"+billing, exitOK, "No instance")
+	r.run("trace --sagas"+billing, exitOK, "No saga instance")
 	_, err := r.open("billing").Exec(`INSERT INTO seambus_sagas (id, saga, status, state, details, created_at, updated_at, due_at)
 VALUES ('order-7', 'checkout', 'open', '{"paid":true}', '{"deadlines":{"stock":{"at":"2031-01-02T03:04:05Z"}}}', 1, 1, 1)`)
 	r.must(err)

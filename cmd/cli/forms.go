@@ -67,11 +67,11 @@ func takeID(c *cobra.Command) {
 		}
 		switch id, flag := args[0], c.Flag("id"); {
 		case id == "": // it would select every event
-			return fmt.Errorf("%w: the argument is empty: give the event's id", errUsage)
+			return fmt.Errorf("%w: the argument is empty: specify an event ID", errUsage)
 		case dialectOf(id) != "" && (strings.Contains(id, "://") || password.MayBeIn(id)):
 			return errSource
 		case flag.Changed && flag.Value.String() != id:
-			return fmt.Errorf("%w: the argument and --id differ: give one id", errUsage)
+			return fmt.Errorf("%w: the argument and --id differ: specify only one ID", errUsage)
 		}
 		if err := c.Flags().Set("id", args[0]); err != nil {
 			return err
@@ -138,7 +138,7 @@ func forEachFile(run runFunc) runFunc {
 			return run(c, args)
 		}
 		if c.Flags().Changed("after") {
-			return fmt.Errorf("%w: --after takes one --config, because each database has its own sequence numbers", errUsage)
+			return fmt.Errorf("%w: --after requires a single --config, because each database has its own sequence numbers", errUsage)
 		}
 		var loaded services // only for the warnings about their variables; run reports the errors
 		for _, file := range files {

@@ -15,7 +15,7 @@ func TestHelpGroupsEachCommandAndBeginsWithStatus(t *testing.T) {
 		}
 	}
 	_, out, _ := call(t, "--help")
-	wantText(t, out, "\n\nSee whether events flow:\n  status ")
+	wantText(t, out, "\n\nMonitoring:\n  status ")
 	if strings.Contains(out, "Additional Commands") {
 		t.Errorf("got %s", out)
 	}
@@ -65,7 +65,7 @@ func TestEachReadingCommandTakesSeveralFilesAndAnID(t *testing.T) {
 		}
 		if c.Flag("id") != nil {
 			printsAll(t, exitUsage, append(words(name), "--config", a, ""), "the argument is empty")
-			printsAll(t, exitUsage, append(words(name), "--config", a, "--id", "1", "2"), "give one id")
+			printsAll(t, exitUsage, append(words(name), "--config", a, "--id", "1", "2"), "specify only one ID")
 			printsAll(t, exitUsage, append(words(name), "postgres://shop:secret@db/shop"), "SEAMBUS_DSN")
 		}
 	}
@@ -97,7 +97,7 @@ func TestSeveralFilesGiveOneAnswer(t *testing.T) {
 	printsAll(t, exitNoRow, on("outbox show o2", bare, empty, shop), shop+": ", "no such row")
 	printsAll(t, exitUsage, on("outbox list", bare, writeConfig(t, "{version: 1, transport: memory}")), "has no outboxes")
 	printsAll(t, exitUsage, on("outbox show o1", "none.yaml", shop), "order.placed", "none.yaml: no such file")
-	printsAll(t, exitUsage, on("outbox list --after 1", empty, shop), "--after takes one --config")
+	printsAll(t, exitUsage, on("outbox list --after 1", empty, shop), "--after requires a single --config")
 }
 
 func TestAuditListsOnlyWhatIsSelected(t *testing.T) {
@@ -132,6 +132,6 @@ func TestMigratePrintNeedsNoVariablesOfServers(t *testing.T) {
 	printsAll(t, exitOK, file("mysql://u:${env:NOT_SET}@db/shop", "transport: sql://main"), "seambus_log_groups")
 	printsAll(t, exitOK, file("sqlite://${env:NOT_SET}", memory), "shop_outbox")
 	printsAll(t, exitUsage, file("${env:NOT_SET}", memory), "add --dialect")
-	printsAll(t, exitUsage, append(file("postgres://db/shop", memory), "--dialect", "mysql"), "leave the flag out")
-	printsAll(t, exitUsage, file("postgres://db/shop", `transport: "sql://main?table_prefix=${env:NOT_SET}"`), "wrong usage")
+	printsAll(t, exitUsage, append(file("postgres://db/shop", memory), "--dialect", "mysql"), "omit the flag")
+	printsAll(t, exitUsage, file("postgres://db/shop", `transport: "sql://main?table_prefix=${env:NOT_SET}"`), "invalid usage")
 }

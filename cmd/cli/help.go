@@ -11,13 +11,13 @@ var tasks = []struct {
 	title    string
 	commands []string
 }{
-	{"See whether events flow:", []string{"status", "trace", "verify"}},
-	{"Try it by hand:", []string{"publish", "tail"}},
-	{"Deal with events that fail or wait:", []string{"deadletter", "inbox", "outbox", "waiting"}},
-	{"Change groups, brokers and data:", []string{"backfill", "erase", "log", "schedule", "swap"}},
-	{"Prepare a release:", []string{"check", "contract", "create", "describe", "drill", "migrate"}},
-	{"Run as a process:", []string{"bridge", "console", "metrics", "relay"}},
-	{"About this command:", []string{"completion", "help", "version"}},
+	{"Monitoring:", []string{"status", "trace", "verify"}},
+	{"Manual testing:", []string{"publish", "tail"}},
+	{"Failed and blocked events:", []string{"deadletter", "inbox", "outbox", "waiting"}},
+	{"Maintenance:", []string{"backfill", "erase", "log", "schedule", "swap"}},
+	{"Deployment:", []string{"check", "contract", "create", "describe", "drill", "migrate"}},
+	{"Long-running processes:", []string{"bridge", "console", "metrics", "relay"}},
+	{"Other commands:", []string{"completion", "help", "version"}},
 }
 
 // groupByTask puts each command into its section of the help.

@@ -17,22 +17,22 @@ func inboxCommand(own ownDrivers) *cobra.Command {
 	var o inbox.ForgetRequest
 	var since string
 	group := &cobra.Command{
-		Use: "inbox", Short: "Pause, resume and rename groups, and let them handle events again", Args: usage(cobra.NoArgs),
+		Use: "inbox", Short: "Pause, resume and rename groups, and reset deduplication", Args: usage(cobra.NoArgs),
 	}
 	f.bind(group.PersistentFlags())
 	forget := &cobra.Command{
-		Use: "forget", Short: "Delete the record that a group has handled events, so that it handles them again after a replay", Args: usage(cobra.NoArgs),
-		Long: `Deletes the record that a group has handled events, so that it handles them again after "seambus outbox replay".
+		Use: "forget", Short: "Delete a group's deduplication records, so that it reprocesses replayed events", Args: usage(cobra.NoArgs),
+		Long: `Deletes the IDs of handled events from the inbox, so that the group reprocesses those events after "seambus outbox replay".
 
-If a new event of a key arrives between the two commands, the replayed events follow it, or become stale. So while producers run, use
-"seambus backfill --again" instead.`,
+If a new event arrives between the two commands, replayed events with the same key are handled after it or become stale. While producers
+are running, use "seambus backfill --again" instead.`,
 		Example: "  seambus inbox forget --config seambus.yaml --group shipping --key 41 --by ann --why 'replay after a bug' --dry-run",
 		RunE: func(c *cobra.Command, _ []string) (err error) {
 			if o.Since, err = input.Time(since, time.Now()); err != nil {
 				err = fmt.Errorf("--since: %w", err)
 			}
 			if o.Group == "" || o.Key == "" && since == "" {
-				err = errors.Join(err, errors.New("--group is required, and also --key or --since"))
+				err = errors.Join(err, errors.New("--group and either --key or --since are required"))
 			}
 			if !dialect.Signed(o.By, o.Why) {
 				err = errors.Join(err, errAudit)
@@ -54,12 +54,12 @@ If a new event of a key arrives between the two commands, the replayed events fo
 			})
 		},
 	}
-	forget.Flags().StringVar(&o.Group, "group", "", "the group; required")
-	forget.Flags().StringVar(&o.Key, "key", "", "the events of this partition key")
-	forget.Flags().StringVar(&since, "since", "", "the events handled at this time or later: RFC 3339, or a duration before now, for example 2h")
-	forget.Flags().StringVar(&o.By, "by", "", "your name, for the audit; required")
-	forget.Flags().StringVar(&o.Why, "why", "", "the reason, for the audit; required")
-	forget.Flags().BoolVar(&o.DryRun, "dry-run", false, "change nothing; show how many events match")
+	forget.Flags().StringVar(&o.Group, "group", "", "group name; required")
+	forget.Flags().StringVar(&o.Key, "key", "", "only events with this partition key")
+	forget.Flags().StringVar(&since, "since", "", "only events handled at or after this time: RFC 3339, or a duration such as 2h")
+	forget.Flags().StringVar(&o.By, "by", "", "your name, for the audit log; required")
+	forget.Flags().StringVar(&o.Why, "why", "", "reason, for the audit log; required")
+	forget.Flags().BoolVar(&o.DryRun, "dry-run", false, "count the matching events without changing them")
 	group.AddCommand(append(pauseCommands(&f), forget, renameCommand(&f, own))...)
 	return group
 }

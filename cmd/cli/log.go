@@ -29,16 +29,16 @@ type logFlags struct {
 func logCommand() *cobra.Command {
 	f := new(logFlags)
 	group := &cobra.Command{
-		Use: "log", Short: "Show or remove the groups of the transport sql, which uses a database as the broker", Args: usage(cobra.NoArgs),
+		Use: "log", Short: "List and remove groups and topics of the sql transport", Args: usage(cobra.NoArgs),
 	}
 	f.bind(group.PersistentFlags())
-	group.PersistentFlags().StringVar(&f.prefix, "prefix", dialect.DefaultPrefix, "without --config: prefix of the table names")
+	group.PersistentFlags().StringVar(&f.prefix, "prefix", dialect.DefaultPrefix, "without --config: table name prefix")
 	groups := &cobra.Command{
-		Use: "groups", Short: "List the groups of all topics, the number of events that each has not handled, and how long no process of it has been running", Args: usage(cobra.NoArgs),
-		Long: `Lists the groups of all topics, the number of events that each has not handled, its members, and how long no process of it has been running.
+		Use: "groups", Short: "List all groups with their lag, members and idle time", Args: usage(cobra.NoArgs),
+		Long: `Lists the groups of all topics with their consumer lag, their members, and how long they have had no running process.
 
-A process that was killed counts as a member until its lease is over, by default for 15 seconds. A running group stores every second which
-events it has handled, so the number may be a second old.`,
+A killed process counts as a member until its lease expires, after 15 seconds by default. A running group commits its position once per
+second, so the lag may be up to a second out of date.`,
 		Example: "  seambus log groups --config seambus.yaml",
 		RunE: func(c *cobra.Command, _ []string) error {
 			return f.with(c, func(ctx context.Context, db *sql.DB, prefix sqllog.Option) error { return f.list(ctx, c, db, prefix) })
@@ -46,7 +46,7 @@ events it has handled, so the number may be a second old.`,
 	}
 	groups.Flags().BoolVar(&f.asJSON, "json", false, "print JSON")
 	remove := &cobra.Command{
-		Use: "remove", Short: "Remove a group that no program uses any more, so that no events are kept for it", Args: usage(cobra.NoArgs),
+		Use: "remove", Short: "Remove an unused group, so that events are no longer retained for it", Args: usage(cobra.NoArgs),
 		Example: "  seambus log remove --config seambus.yaml --topic orders --group billing",
 		RunE: func(c *cobra.Command, _ []string) error {
 			if f.topic == "" || f.group == "" {
@@ -57,8 +57,8 @@ events it has handled, so the number may be a second old.`,
 			})
 		},
 	}
-	remove.Flags().StringVar(&f.topic, "topic", "", "the topic; required")
-	remove.Flags().StringVar(&f.group, "group", "", "the group; required")
+	remove.Flags().StringVar(&f.topic, "topic", "", "topic name; required")
+	remove.Flags().StringVar(&f.group, "group", "", "group name; required")
 	removeTopic := &cobra.Command{
 		Use: "remove-topic", Short: "Delete a topic that has no groups, with all its events", Args: usage(cobra.NoArgs),
 		Example: "  seambus log remove-topic --config seambus.yaml --topic orders",
@@ -71,18 +71,18 @@ events it has handled, so the number may be a second old.`,
 			})
 		},
 	}
-	removeTopic.Flags().StringVar(&f.topic, "topic", "", "the topic; required")
-	remove.Flags().BoolVar(&f.discard, "discard", false, "also remove a group that has not handled all events; it never gets the others")
-	removeTopic.Flags().BoolVar(&f.discard, "discard", false, "also delete events that no group has handled")
+	removeTopic.Flags().StringVar(&f.topic, "topic", "", "topic name; required")
+	remove.Flags().BoolVar(&f.discard, "discard", false, "remove the group even if it has unhandled events, which are then lost")
+	removeTopic.Flags().BoolVar(&f.discard, "discard", false, "delete the topic even if it has events that no group has handled")
 	group.AddCommand(groups, remove, removeTopic)
 	return group
 }
 
 // afterAMove is shown with any configuration, because the file of another service does not say that
 // the topic has moved.
-const afterAMove = `If the topic has moved to another broker, these may be copies that the group has handled there. This command cannot see that.
-Check with the --config of all services: "seambus swap status" must say done, and "seambus verify" must exit with 0. Only then add --discard.
-Both see only events that an outbox still has, and not those of b.Publish or of other programs.`
+const afterAMove = `If the topic has moved to another broker, these may be copies of events that the group handled there, which this command cannot see.
+Before you add --discard, check with the config files of all services that "seambus swap status" reports done and "seambus verify" exits with 0.
+Both see only events that an outbox still retains, not those from Bus.Publish or external producers.`
 
 func (f *logFlags) remove(ctx context.Context, c *cobra.Command, db *sql.DB, prefix sqllog.Option) error {
 	lost, err := f.orDiscard(logs.RemoveFinishedGroup(ctx, db, f.topic, f.group, prefix), "start the group's service to handle them",
@@ -91,7 +91,7 @@ func (f *logFlags) remove(ctx context.Context, c *cobra.Command, db *sql.DB, pre
 		return fmt.Errorf("%w\n%s", err, afterAMove)
 	}
 	if errors.Is(err, loggroups.ErrNoGroup) {
-		return fmt.Errorf("%w: %w: seambus log groups lists them", errUsage, err)
+		return fmt.Errorf("%w: %w: run `seambus log groups` to list the groups", errUsage, err)
 	}
 	if err == nil {
 		c.Printf("removed group %s of topic %s; events that it had not handled: %d\n", f.group, f.topic, lost)
@@ -100,7 +100,7 @@ func (f *logFlags) remove(ctx context.Context, c *cobra.Command, db *sql.DB, pre
 }
 
 func (f *logFlags) removeTopic(ctx context.Context, c *cobra.Command, db *sql.DB, prefix sqllog.Option) error {
-	lost, err := f.orDiscard(logs.RemoveFinishedTopic(ctx, db, f.topic, prefix), "the first group that subscribes gets them",
+	lost, err := f.orDiscard(logs.RemoveFinishedTopic(ctx, db, f.topic, prefix), "the first group that subscribes will receive them",
 		func() error { return logs.RemoveTopic(ctx, db, f.topic, prefix) })
 	if err == nil {
 		c.Printf("deleted topic %s; events that no group had handled: %d\n", f.topic, lost)
@@ -118,7 +118,7 @@ func (f *logFlags) orDiscard(err error, remedy string, discard func() error) (lo
 	case f.discard:
 		return left.Messages, discard()
 	default:
-		return 0, fmt.Errorf("%w, so nothing was removed: %s; add --discard to lose them", err, remedy)
+		return 0, fmt.Errorf("%w, so nothing was removed: %s; add --discard to delete them anyway", err, remedy)
 	}
 }
 

@@ -84,7 +84,7 @@ func TestRemovalThatLosesEventsNeedsDiscard(t *testing.T) {
 		t.Fatal(err)
 	}
 	const removeTopic = "log remove-topic --config seambus.yaml --topic orders"
-	want(removeTopic, exitFailed, "2 events are not handled, so nothing was removed: the first group that subscribes gets them; add --discard")
+	want(removeTopic, exitFailed, "2 events are not handled, so nothing was removed: the first group that subscribes will receive them; add --discard")
 
 	if _, err := db.ExecContext(t.Context(), `INSERT INTO seambus_log_groups (topic, grp, seen_at) VALUES ('orders', 'billing', 0), ('orders', 'mail', 0)`); err != nil {
 		t.Fatal(err)
@@ -102,7 +102,7 @@ func TestRemovalThatLosesEventsNeedsDiscard(t *testing.T) {
 	const remove = "log remove --config seambus.yaml --topic orders --group "
 	want(remove+"mail", exitOK, "removed group mail of topic orders; events that it had not handled: 0")
 	want(remove+"billing", exitFailed, "2 events are not handled, so nothing was removed: start the group's service to handle them; add --discard")
-	want(remove+"billing", exitFailed, `"seambus swap status" must say done, and "seambus verify" must exit with 0. Only then add --discard`)
+	want(remove+"billing", exitFailed, `"seambus swap status" reports done and "seambus verify" exits with 0`)
 	want("log groups --config seambus.yaml", exitOK, "orders  billing  2 ")
 	want(remove+"billing --discard", exitOK, "removed group billing of topic orders; events that it had not handled: 2")
 	if err := tr.Publisher().Publish("orders", message.NewMessage("c", nil)); err != nil {

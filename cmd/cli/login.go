@@ -53,7 +53,7 @@ func (t token) who(w http.ResponseWriter, r *http.Request) (console.User, bool) 
 	first, _, _ := strings.Cut(strings.TrimPrefix(r.URL.Path, "/"), "/")
 	switch {
 	case !hmac.Equal([]byte(first), []byte(t.secret)):
-		http.Error(w, "Open the address that seambus console has printed. It changes with each start.", http.StatusUnauthorized)
+		http.Error(w, "Open the URL that seambus console printed. It changes at every startup.", http.StatusUnauthorized)
 	case r.URL.Path == "/"+t.secret: // the pages have relative links
 		http.Redirect(w, r, "/"+t.secret+"/", http.StatusSeeOther)
 	default:
@@ -82,7 +82,7 @@ type proxied struct {
 func (p proxied) who(w http.ResponseWriter, r *http.Request) (console.User, bool) {
 	names := r.Header.Values(p.header)
 	if len(names) != 1 || strings.TrimSpace(names[0]) == "" {
-		http.Error(w, "The proxy has not sent your name.", http.StatusUnauthorized)
+		http.Error(w, "The proxy did not send a user name.", http.StatusUnauthorized)
 		return console.User{}, false
 	}
 	return p.rights(names[0]), true
@@ -127,12 +127,12 @@ func readPasswords(file string, rights func(name string) console.User) (*passwor
 		}
 		name, hash, _ := strings.Cut(line, ":")
 		if _, err := bcrypt.Cost([]byte(hash)); err != nil || name == "" {
-			return nil, fmt.Errorf("%w: --password-file: line %d is not name:hash with a bcrypt hash: make it with htpasswd -nB NAME", errUsage, n)
+			return nil, fmt.Errorf("%w: --password-file: line %d is not name:hash with a bcrypt hash: generate it with htpasswd -nB NAME", errUsage, n)
 		}
 		p.hashes[name], p.none = []byte(hash), []byte(hash)
 	}
 	if len(p.hashes) == 0 {
-		return nil, fmt.Errorf("%w: --password-file: %s has no names", errUsage, file)
+		return nil, fmt.Errorf("%w: --password-file: %s contains no users", errUsage, file)
 	}
 	return p, nil
 }

@@ -1,4 +1,5 @@
-// Package cli is the command seambus as a library. A team builds the command with its own transports:
+// Package cli provides the seambus CLI as a library, so that you can build it with your own
+// transport drivers:
 //
 //	func main() { cli.Main(rabbit.Driver) }
 package cli
@@ -45,20 +46,20 @@ const (
 )
 
 var (
-	errUsage   = errors.New("wrong usage")
-	errAudit   = errors.New("--by and --why are required, for the audit")
+	errUsage   = errors.New("invalid usage")
+	errAudit   = errors.New("--by and --why are required for the audit log")
 	errRefused = errors.New("nothing was done: every dead letter was refused")
-	errPending = errors.New("migrations are not applied: run `" + migrateUp + "`")
+	errPending = errors.New("migrations are pending: run `" + migrateUp + "`")
 )
 
-// Main runs the command with the arguments of the process, and then ends the process.
+// Main runs the CLI with the process's arguments and then exits the process.
 //
-// Configuration files may name the transports of Seambus and those of drivers. A driver replaces
-// that of Seambus with the same scheme. Nil drivers are ignored.
+// Config files can use the built-in transports and those of drivers. A driver overrides the
+// built-in transport with the same scheme. Nil drivers are ignored.
 //
-// Without the driver of a transport, the commands still read the databases, and the broker is
-// unknown. With it, check also judges the transport's settings and promises, and relay and drill
-// can use the broker; see docs/reference/watermill.md#commands.
+// If a transport has no driver, commands can still read the databases, but report the broker as
+// unknown. With a driver, check also validates the transport's settings and guarantees, and relay
+// and drill can use the broker; see docs/reference/watermill.md#commands.
 func Main(drivers ...transport.Driver) {
 	ctx, stop := signals()
 	code := run(ctx, os.Args[1:], os.Stdout, os.Stderr, drivers...)
@@ -184,7 +185,7 @@ func requireSubcommands(c *cobra.Command) {
 		return nil
 	})
 	c.RunE = func(c *cobra.Command, _ []string) error {
-		return fmt.Errorf("%w: %s needs a subcommand; %s", errUsage, c.Name(), choice)
+		return fmt.Errorf("%w: %s requires a subcommand; %s", errUsage, c.Name(), choice)
 	}
 }
 
@@ -268,7 +269,7 @@ func chosen(c *cobra.Command) error {
 		case strings.Contains(f.Usage, "; required"):
 			errs = append(errs, fmt.Errorf("%w: --%s is empty: specify a value", errUsage, name))
 		default:
-			errs = append(errs, fmt.Errorf("%w: --%s is empty: leave it out to select every value", errUsage, name))
+			errs = append(errs, fmt.Errorf("%w: --%s is empty: omit it to select all values", errUsage, name))
 		}
 	}
 	return errors.Join(errs...)
@@ -276,7 +277,7 @@ func chosen(c *cobra.Command) error {
 
 // errSource is the error for a data source name on the command line, where other users could read
 // its password.
-var errSource = fmt.Errorf("%w: put the data source name into the environment variable SEAMBUS_DSN, or use --config", errUsage)
+var errSource = fmt.Errorf("%w: pass the DSN in the SEAMBUS_DSN environment variable, or use --config", errUsage)
 
 // usage wraps the error of an argument check, so that it has the exit code of wrong usage.
 func usage(check cobra.PositionalArgs) cobra.PositionalArgs {

@@ -33,24 +33,26 @@ func metricsCommand(own ownDrivers) *cobra.Command {
 	f := new(metricsFlags)
 	f.own, f.verify.own = own, own
 	c := &cobra.Command{
-		Use: "metrics", Short: "Export metrics of outboxes and inbox for Prometheus; it needs no relay", Args: usage(cobra.NoArgs),
-		Long: `Reads the database and prints gauges in Prometheus's text format, for node_exporter's textfile collector. With --listen it
-serves them on /metrics. /healthz answers while this process runs. /readyz answers 503 while the database cannot be read; the log says why.
-While the database does not answer, seambus_outbox_reader_up and seambus_inbox_reader_up are 0 and all other metrics are absent.
-With --config it also asks the broker, and reports the result of seambus status. The output describes each metric in its HELP line.`,
+		Use: "metrics", Short: "Export outbox and inbox metrics for Prometheus", Args: usage(cobra.NoArgs),
+		Long: `Reads the database and prints gauges in the Prometheus text format, for node_exporter's textfile collector. No relay needs to be running.
+With --config, it also queries the broker and exports the result of seambus status. Each metric is described in its HELP line.
+
+With --listen, it serves the metrics on /metrics instead. /healthz succeeds while the process runs, and /readyz returns 503 while the
+database cannot be read; the log contains the cause. During a database outage, seambus_outbox_reader_up and seambus_inbox_reader_up are 0
+and all other metrics are absent.`,
 		Example: `  seambus metrics --config seambus.yaml --listen 127.0.0.1:9464
   SEAMBUS_DSN=postgres://shop@db/shop seambus metrics --prefix seambus_,mail_`,
 		RunE: f.run,
 	}
-	c.Flags().Var((*fileList)(&f.files), "config", "the configuration `FILE` of a service; repeat it for several services"+envHelp)
+	c.Flags().Var((*fileList)(&f.files), "config", "the config `FILE` of a service; may be repeated"+envHelp)
 	f.bindSource(c.Flags())
 	f.retired.bind(c.Flags())
 	f.verify.bind(c.Flags())
 	c.Flags().StringSliceVar(&f.prefixes, "prefix", []string{dialect.DefaultPrefix},
-		"without --config: prefixes of the outboxes' table names; write prefix=name if the outbox has a name (outbox.WithName)")
-	c.Flags().StringVar(&f.listen, "listen", "", "serve on this address instead of printing once, 127.0.0.1:9464 for example; without a host, on loopback only")
-	c.Flags().DurationVar(&f.every, "every", 5*time.Second, "shortest time between two reads of the database, however often Prometheus asks")
-	c.Flags().BoolVar(&f.texts, "show-errors", false, "put the text of a group's most frequent error into the label error; it may have personal data")
+		"without --config: table name prefixes of the outboxes; use prefix=name for a named outbox (outbox.WithName)")
+	c.Flags().StringVar(&f.listen, "listen", "", "serve on this address instead of printing once, for example 127.0.0.1:9464; the host defaults to loopback")
+	c.Flags().DurationVar(&f.every, "every", 5*time.Second, "minimum interval between database reads, regardless of the scrape interval")
+	c.Flags().BoolVar(&f.texts, "show-errors", false, "export each group's most frequent error message in the error label; it may contain personal data")
 	return c
 }
 

@@ -85,7 +85,7 @@ func (e *exposition) addInbox(p *sdkmetric.MeterProvider, db *sql.DB, at store, 
 
 // addLog adds the metric of the transport sql: how long each group has had no running process.
 func (e *exposition) addLog(p *sdkmetric.MeterProvider, db *sql.DB, at store, every time.Duration) error {
-	s := &source{what: "tables of the transport sql"}
+	s := &source{what: "tables of the sql transport"}
 	reader := metrics.NewReader(every, func(ctx context.Context) (map[metrics.GroupID]time.Duration, error) {
 		var groups []loggroups.Group
 		err := at.ping(ctx, db)

@@ -62,7 +62,7 @@ func (f *migrateFlags) replaceServers(c *cobra.Command, root *yaml.Node, problem
 			return
 		}
 		if !known {
-			warnOnce(c, fmt.Sprintf("%s of %s is a reference without a value: if it is the transport sql, set it to get those tables too", key, f.config))
+			warnOnce(c, fmt.Sprintf("%s of %s is an unresolved reference: if it is the sql transport, set it to include that transport's tables", key, f.config))
 		}
 		_ = n.Encode(map[string]any{cmp.Or(scheme, "unknown"): nil}) // such a map can be encoded
 	}
@@ -94,9 +94,9 @@ func (f *migrateFlags) checkDialect(cfg *config.Config, guessed []string) error 
 		switch {
 		case !ok || f.database != "" && name != f.database:
 		case f.dialect == "" && slices.Contains(guessed, name):
-			return fmt.Errorf("%w: the URL of databases.%s in %s is a reference without a value: add --dialect postgres, mysql or sqlite", errUsage, name, f.config)
+			return fmt.Errorf("%w: the URL of databases.%s in %s is an unresolved reference: add --dialect postgres, mysql or sqlite", errUsage, name, f.config)
 		case f.dialect != "" && !sameDialect(f.dialect, db.URL.Scheme):
-			return fmt.Errorf("%w: --dialect is %s, but databases.%s in %s is %s: leave the flag out", errUsage, f.dialect, name, f.config, db.URL.Scheme)
+			return fmt.Errorf("%w: --dialect is %s, but databases.%s in %s is %s: omit the flag", errUsage, f.dialect, name, f.config, db.URL.Scheme)
 		}
 	}
 	return nil

@@ -347,9 +347,9 @@ func suggestion(meant string, known []string) string {
 	case meant != "":
 		return fmt.Sprintf("did you mean %q?", meant)
 	case len(known) == 0:
-		return "check the name, and use the configuration of its service"
+		return "check the name, and pass the config file of its service"
 	case len(known) > longestList:
 		known = append(known[:longestList:longestList], "…")
 	}
-	return "use the configuration of its service, or choose from: " + strings.Join(known, ", ")
+	return "pass the config file of its service, or choose from: " + strings.Join(known, ", ")
 }

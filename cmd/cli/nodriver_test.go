@@ -86,7 +86,7 @@ func TestCheckWithTheDriverNamesThePromisesThatAPubSubLacks(t *testing.T) {
 	wantAnswers(t, pubSubFile(t), driver, []pubSubAnswer{
 		{"check", exitOK, `(?s)warn .*in any order.*warn .*watchers of topic "prices".*unknown .*cannot check the broker`},
 		{"check --set subscriptions.orders/billing.on_dead=hold", exitWrong, `wrong .*on_dead: holding a key needs events in order`},
-		{"drill all", exitUsage, "transport pigeon keeps none"},
+		{"drill all", exitUsage, "the pigeon transport does not guarantee"},
 	})
 }
 

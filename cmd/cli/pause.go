@@ -28,19 +28,19 @@ type pauseFlags struct {
 
 // pauseCommands returns the commands that pause, resume and list subscriptions.
 func pauseCommands(f *connection) []*cobra.Command {
-	pausing := &pauseFlags{connection: f, give: (*inbox.Inbox).Pause, done: "is paused", not: "was paused already"}
+	pausing := &pauseFlags{connection: f, give: (*inbox.Inbox).Pause, done: "is paused", not: "was already paused"}
 	pause := pausing.command(&cobra.Command{
-		Use: "pause", Short: "Let a group handle no events, in all its processes, until it is resumed",
-		Long: `Lets a group handle no events, in all its processes, until it is resumed. The processes stop within about a second, and remain
-paused after a restart. The events wait at the broker, which deletes them if the pause is longer than its retention.
+		Use: "pause", Short: "Pause a group in all its processes",
+		Long: `Stops a group from handling events until it is resumed. All its processes pause within about a second, and stay paused after a restart.
+Events wait on the broker, which deletes them if the pause outlasts its retention.
 
-The exit code is 4 if neither the inbox nor the configuration knows the subscription.`,
+The exit code is 4 if the subscription is in neither the inbox nor the config file.`,
 		Example: "  seambus inbox pause --config seambus.yaml --group shipping --topic orders --by ann --why 'the warehouse is down'",
 	})
-	pause.Flags().BoolVar(&pausing.force, "force", false, "also pause a subscription that has never run; needs --topic")
+	pause.Flags().BoolVar(&pausing.force, "force", false, "pause even a subscription that has never run; requires --topic")
 	resuming := &pauseFlags{connection: f, give: (*inbox.Inbox).Resume, done: "is resumed", not: "was not paused"}
 	resume := resuming.command(&cobra.Command{
-		Use: "resume", Short: "Let a paused group handle events again",
+		Use: "resume", Short: "Resume a paused group",
 		Example: "  seambus inbox resume --config seambus.yaml --group shipping --topic orders --by ann --why 'the warehouse is back'",
 	})
 	return []*cobra.Command{pause, resume, pausesCommand(f)}
@@ -48,10 +48,10 @@ The exit code is 4 if neither the inbox nor the configuration knows the subscrip
 
 func (f *pauseFlags) command(c *cobra.Command) *cobra.Command {
 	c.Args, c.RunE = usage(cobra.NoArgs), f.run
-	c.Flags().StringVar(&f.order.Group, "group", "", "the group; required")
-	c.Flags().StringVar(&f.order.Topic, "topic", "", "only this topic (default: all topics that the group has now)")
-	c.Flags().StringVar(&f.order.By, "by", "", "your name, for the audit; required")
-	c.Flags().StringVar(&f.order.Why, "why", "", "the reason, for the audit; required")
+	c.Flags().StringVar(&f.order.Group, "group", "", "group name; required")
+	c.Flags().StringVar(&f.order.Topic, "topic", "", "only this topic (default: all of the group's current topics)")
+	c.Flags().StringVar(&f.order.By, "by", "", "your name, for the audit log; required")
+	c.Flags().StringVar(&f.order.Why, "why", "", "reason, for the audit log; required")
 	return c
 }
 
@@ -60,7 +60,7 @@ func (f *pauseFlags) run(c *cobra.Command, _ []string) (err error) {
 		err = errors.New("--group is required")
 	}
 	if f.force && f.order.Topic == "" {
-		err = errors.Join(err, errors.New("--force needs --topic"))
+		err = errors.Join(err, errors.New("--force requires --topic"))
 	}
 	if !dialect.Signed(f.order.By, f.order.Why) {
 		err = errors.Join(err, errAudit)
@@ -126,7 +126,7 @@ type pauseLine struct {
 func pausesCommand(f *connection) *cobra.Command {
 	asJSON := false
 	c := &cobra.Command{
-		Use: "pauses", Short: "List the paused groups", Args: usage(cobra.NoArgs),
+		Use: "pauses", Short: "List paused groups", Args: usage(cobra.NoArgs),
 		Example: "  seambus inbox pauses --config seambus.yaml",
 		RunE: func(c *cobra.Command, _ []string) error {
 			return f.withInbox(c, func(in *inbox.Inbox) error {

@@ -20,7 +20,7 @@ func TestPauseAndResumeARunningService(t *testing.T) {
 		return []string{"inbox", action, "--group", "shipping", "--topic", "orders", "--by", "ann", "--why", why}
 	}
 	wantText(t, i.command(exitOK, order("pause", "the depot moves")...), "orders/shipping is paused\n")
-	wantText(t, i.command(exitOK, order("pause", "again")...), "orders/shipping was paused already\n")
+	wantText(t, i.command(exitOK, order("pause", "again")...), "orders/shipping was already paused\n")
 	wantText(t, i.command(exitOK, "inbox", "pauses"), "ann", "the depot moves")
 	wantText(t, i.command(exitOK, "inbox", "pauses", "--json"), `"group": "shipping"`, `"why": "the depot moves"`)
 	i.awaitPause()
@@ -40,7 +40,7 @@ func TestPauseAndResumeARunningService(t *testing.T) {
 	wantText(t, i.command(exitNoRow, words("inbox pause --group shippers --topic orders --by ann --why x")...), `knows no group "shippers"`)
 	wantText(t, i.command(exitNoRow, words("inbox pause --group shippig --by ann --why x")...), `did you mean "shipping"?`)
 	wantText(t, i.command(exitNoRow, words("inbox pause --group shipping --topic order --by ann --why x")...), "choose from: orders;")
-	wantText(t, i.command(exitUsage, words("inbox pause --group shippers --force --by ann --why x")...), "--force needs --topic")
+	wantText(t, i.command(exitUsage, words("inbox pause --group shippers --force --by ann --why x")...), "--force requires --topic")
 	wantText(t, i.command(exitOK, words("inbox pause --group shippers --topic orders --force --by ann --why x")...), "orders/shippers is paused")
 	wantText(t, i.command(exitOK, words("inbox resume --group shippers --by ann --why x")...), "orders/shippers is resumed")
 	wantText(t, i.command(exitUsage, "inbox", "pause", "--group", "shipping", "--topic", "orders"), "--by and --why are required")

@@ -48,17 +48,18 @@ func relayCommand(own ownDrivers) *cobra.Command {
 	f := new(relayFlags)
 	f.own = own
 	c := &cobra.Command{
-		Use: "relay", Short: "Publish the events of outboxes until interrupted", Args: usage(cobra.NoArgs),
-		Long: `Runs the relays of a configuration's outboxes in a separate process. Relays inside the services may run at the same time. To turn those
-off, set relay: false in the services' configuration. Any number of relays may run. They share the work by leases; if one dies, the others
-take over its work when its leases expire. Logs go to standard error as JSON. On SIGINT or SIGTERM the relay first marks the events that it
-has published.`,
+		Use: "relay", Short: "Run the outbox relays as a standalone process", Args: usage(cobra.NoArgs),
+		Long: `Runs the relays for a config file's outboxes in a separate process. The relays inside the services can keep running, or you can disable them
+with relay: false. Any number of relays can run at once: they share the work through leases, and if one dies, the others take over when its
+leases expire.
+
+Logs are written to standard error as JSON. On SIGINT or SIGTERM, the relay marks the events that it has published before it exits.`,
 		Example: "  seambus relay --config seambus.yaml\n  seambus relay --config seambus.yaml --outbox default --set outboxes.default.batch=500",
 		RunE:    func(c *cobra.Command, _ []string) error { return f.run(c.Context(), c.ErrOrStderr()) },
 	}
-	c.Flags().StringVar(&f.file, "config", "", "the configuration `FILE`")
-	c.Flags().Var(&f.set, "set", "set a key of the configuration, for example outboxes.default.batch=1000")
-	c.Flags().StringSliceVar(&f.outboxes, "outbox", nil, "only these outboxes (default: all of the configuration)")
+	c.Flags().StringVar(&f.file, "config", "", "the config `FILE`")
+	c.Flags().Var(&f.set, "set", "override a setting, for example outboxes.default.batch=1000")
+	c.Flags().StringSliceVar(&f.outboxes, "outbox", nil, "only these outboxes (default: all)")
 	return c
 }
 
@@ -82,7 +83,7 @@ func (f *relayFlags) run(ctx context.Context, errOut io.Writer) (err error) {
 	}
 	caps := stack.Transport().Capabilities()
 	if !caps.Durable {
-		return fmt.Errorf("%w: transport %s delivers within one process only: run the relay inside the service, or configure another transport",
+		return fmt.Errorf("%w: the %s transport delivers only within one process: run the relay inside the service, or configure another transport",
 			errUsage, caps.Name)
 	}
 	boxes := make([]*outbox.Outbox, len(names))

@@ -148,7 +148,7 @@ func TestRelayRefusesInvalidUse(t *testing.T) {
 	}{
 		"no file":        {[]string{"relay"}, exitUsage, []string{"--config"}},
 		"missing file":   {[]string{"relay", "--config", dir + "/none.yaml"}, exitUsage, []string{"none.yaml"}},
-		"memory":         {[]string{"relay", "--config", file("memory", "outboxes: {default: {}}")}, exitUsage, []string{"transport memory delivers within one process only"}},
+		"memory":         {[]string{"relay", "--config", file("memory", "outboxes: {default: {}}")}, exitUsage, []string{"the memory transport delivers only within one process"}},
 		"no outbox":      {[]string{"relay", "--config", file("memory", "")}, exitUsage, []string{"has no outboxes"}},
 		"another outbox": {[]string{"relay", "--config", file("memory", "outboxes: {default: {}}"), "--outbox", "mail"}, exitUsage, []string{`"mail"`, "default"}},
 		"typing errors":  {[]string{"relay", "--config", file("memroy", "outboxs: {}\n")}, exitUsage, []string{"memroy", "outboxs", "yaml:2", "yaml:4"}},

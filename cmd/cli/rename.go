@@ -24,7 +24,7 @@ import (
 
 var (
 	errNotRenamed    = errors.New("the group cannot be renamed")
-	errRenameUnknown = errors.New("a process of the group may still run, so nothing was changed")
+	errRenameUnknown = errors.New("the group may still be running, so nothing was changed")
 )
 
 // membersTimeout limits the questions to the broker.
@@ -40,17 +40,17 @@ type renameFlags struct {
 func renameCommand(from *connection, own ownDrivers) *cobra.Command {
 	f := &renameFlags{connection: from, own: own}
 	c := &cobra.Command{
-		Use: "rename", Short: "Move the records of a stopped group to a new name, so that it handles no event again", Args: usage(cobra.NoArgs),
-		Long: `Moves the records of a stopped group to a new name, in one transaction: its ids, dead letters, waiting events, pauses and audit.
-It does not change the broker, where the new name is a new group. Run it with --dry-run first, which also says what else you must do.
+		Use: "rename", Short: "Rename a stopped group in the inbox, so that it does not reprocess events", Args: usage(cobra.NoArgs),
+		Long: `Moves a stopped group's records to a new name in one transaction: its event IDs, dead letters, waiting events, pauses and audit entries.
+The broker is not changed, so it treats the new name as a new group. Run with --dry-run first, which also lists the remaining manual steps.
 
-It refuses while a process of the group runs, if the new name has records, for a saga, and during a backfill, a repair or a change of broker.
-Only with --config does it ask the broker for the group's members, and see a change of broker.
+The command refuses to rename a group that is running or is a saga, if the new name already has records, and during a backfill, repair or
+broker migration. Without --config, it cannot ask the broker for the group's members or detect a broker migration.
 
-It also refuses if it cannot tell whether a process runs: after a process was killed, if the broker does not answer, or if neither the inbox
-nor the broker knows the group's processes. Then make sure yourself that none runs, and add --force.
+It also refuses if it cannot tell whether the group is running: after a process was killed, if the broker is unreachable, or if neither the
+inbox nor the broker tracks the group's processes. In that case, make sure that the group is stopped and add --force.
 
-Exit codes, also with --dry-run: 0 renamed, 1 refused or failed, 4 the group has no records, 7 a process may still run.`,
+Exit codes, also with --dry-run: 0 renamed, 1 refused or failed, 4 the group has no records, 7 the group may still be running.`,
 		Example: `  seambus inbox rename --config billing.yaml --group mail --to letters --dry-run
   seambus inbox rename --config billing.yaml --group mail --to letters --by ada --why "it also prints letters"`,
 		RunE: f.run,
@@ -58,10 +58,10 @@ Exit codes, also with --dry-run: 0 renamed, 1 refused or failed, 4 the group has
 	flags := c.Flags()
 	flags.StringVar(&f.order.From, "group", "", "the group's old name; required")
 	flags.StringVar(&f.order.To, "to", "", "the group's new name; required")
-	flags.StringVar(&f.order.By, "by", "", "your name, for the audit; required without --dry-run")
-	flags.StringVar(&f.order.Why, "why", "", "the reason, for the audit; required without --dry-run")
-	flags.BoolVar(&f.dryRun, "dry-run", false, "change nothing; show the rows that would get the new name")
-	flags.BoolVar(&f.force, "force", false, "also rename if the command cannot tell whether a process runs; never if one is known to run")
+	flags.StringVar(&f.order.By, "by", "", "your name, for the audit log; required without --dry-run")
+	flags.StringVar(&f.order.Why, "why", "", "reason, for the audit log; required without --dry-run")
+	flags.BoolVar(&f.dryRun, "dry-run", false, "preview the rows that would be renamed")
+	flags.BoolVar(&f.force, "force", false, "rename even if it is unknown whether the group is running; has no effect if it is known to be running")
 	flags.BoolVar(&f.asJSON, "json", false, "print JSON")
 	return c
 }
@@ -195,9 +195,9 @@ func countMembers(ctx context.Context, t transport.Transport, topic, group strin
 func (r *rename) judge(from, to *inboxstore.GroupRecords) error {
 	o := r.order
 	if len(from.Rows) == 0 {
-		remedy := "check the name, and use the configuration of the group's service"
+		remedy := "check the name, and pass the config file of the group's service"
 		if len(to.Rows) > 0 {
-			remedy = fmt.Sprintf("group %s has some, and `seambus deadletter audit` shows whether it is the renamed one", o.To)
+			remedy = fmt.Sprintf("group %s has records, and `seambus deadletter audit` shows whether it was already renamed", o.To)
 		}
 		r.report = nil
 		return fmt.Errorf("%w: the inbox has no records of group %q: %s", errNoSubscription, o.From, remedy)
@@ -209,7 +209,7 @@ func (r *rename) judge(from, to *inboxstore.GroupRecords) error {
 	case len(refusals) > 0:
 		return fmt.Errorf("%w: %s", errNotRenamed, strings.Join(refusals, "; "))
 	case len(doubts) > 0 && !r.force:
-		return fmt.Errorf("%w: make sure that none runs, and add --force", errRenameUnknown)
+		return fmt.Errorf("%w: make sure that it is stopped, then add --force", errRenameUnknown)
 	}
 	return nil
 }
@@ -218,7 +218,7 @@ func (r *rename) judge(from, to *inboxstore.GroupRecords) error {
 func (r *rename) refusals(from, to *inboxstore.GroupRecords, topics []string) []string {
 	all := []string{}
 	if from.Saga {
-		all = append(all, "it is a saga, whose instances, deadlines and ids of events depend on its name: keep the name")
+		all = append(all, "it is a saga, whose instances, deadlines and event IDs depend on its name: keep the name")
 	}
 	if len(to.Rows) > 0 || to.Saga {
 		all = append(all, r.order.To+" already has records: choose a name that has never run on this inbox")
@@ -229,14 +229,14 @@ func (r *rename) refusals(from, to *inboxstore.GroupRecords, topics []string) []
 	var running []string
 	for _, topic := range topics {
 		if r.cfg != nil && r.cfg.Route(topic).From != "" {
-			all = append(all, "topic "+topic+" is in a change of broker: finish that first")
+			all = append(all, "topic "+topic+" is migrating to another broker: finish that first")
 		}
 		if from.Topics[topic].Members > 0 || r.broker[topic].members > 0 {
 			running = append(running, topic)
 		}
 	}
 	if running != nil {
-		all = append(all, "a process of it reads "+strings.Join(running, ", ")+": stop all its processes, or wait up to 90 seconds if they were killed")
+		all = append(all, "it is still consuming "+strings.Join(running, ", ")+": stop all its processes, or wait up to 90 seconds if they were killed")
 	}
 	return all
 }
@@ -245,7 +245,7 @@ func (r *rename) refusals(from, to *inboxstore.GroupRecords, topics []string) []
 func (r *rename) doubts(from *inboxstore.GroupRecords, topics []string) []string {
 	all := []string{}
 	if len(topics) == 0 {
-		all = append(all, "The inbox knows no topic of the group, so its processes cannot be seen.")
+		all = append(all, "The inbox has no topics for the group, so its processes cannot be detected.")
 	}
 	for _, topic := range topics {
 		inInbox, onBroker := from.Topics[topic], r.broker[topic]
@@ -253,12 +253,12 @@ func (r *rename) doubts(from *inboxstore.GroupRecords, topics []string) []string
 			continue
 		}
 		for _, host := range inInbox.Hosts {
-			all = append(all, fmt.Sprintf("Process %s has not reported its end: it runs, or was killed.", host))
+			all = append(all, fmt.Sprintf("Process %s has not reported a shutdown: it is either running or was killed.", host))
 		}
 		if onBroker.err != nil {
 			all = append(all, fmt.Sprintf("The members on the broker are unknown: %v.", onBroker.err))
 		} else if !inInbox.Reports && !onBroker.counted {
-			all = append(all, fmt.Sprintf("Neither the inbox nor a broker tells which processes read %s.", topic))
+			all = append(all, fmt.Sprintf("Neither the inbox nor a broker reports which processes consume %s.", topic))
 		}
 	}
 	slices.Sort(all)
@@ -268,29 +268,29 @@ func (r *rename) doubts(from *inboxstore.GroupRecords, topics []string) []string
 // notes returns what the rename does not do, and what follows from that.
 func (r *rename) notes(from *inboxstore.GroupRecords, topics []string) []string {
 	o := r.order
-	all := []string{fmt.Sprintf("The broker is not changed, so %s does not get the position of %s. It begins with the oldest event that the broker has for it, "+
-		"and skips only the events whose ids the inbox still has.", o.To, o.From)}
+	all := []string{fmt.Sprintf("The broker is not changed, so %s does not inherit the position of %s. It starts with the oldest event that the broker retains for it, "+
+		"and skips only the events whose IDs are still in the inbox.", o.To, o.From)}
 	if !from.Beginning.IsZero() {
-		all = append(all, fmt.Sprintf("%s began with new events at %s. %s will handle each earlier event that the broker still has.",
+		all = append(all, fmt.Sprintf("%s started with new events at %s. %s will handle all earlier events that the broker still retains.",
 			o.From, from.Beginning.UTC().Format(time.RFC3339), o.To))
 	}
 	if r.cfg == nil || slices.ContainsFunc(topics, func(topic string) bool { return r.transportOf(topic) == "sqs" || r.transportOf(topic) == "rabbitmq" }) {
-		all = append(all, fmt.Sprintf("On SQS and RabbitMQ a new queue gets no earlier events. Create the queues of %s first, and stop %s only when it has handled "+
-			"the events from before. Delete its queues at the end.", o.To, o.From))
+		all = append(all, fmt.Sprintf("On SQS and RabbitMQ, a new queue receives no earlier events. Create the queues of %s first, and stop %s only when it has handled "+
+			"all earlier events. Then delete its queues.", o.To, o.From))
 	}
 	for _, topic := range topics {
 		if r.transportOf(topic) == logTransport {
-			all = append(all, fmt.Sprintf("The transport sql keeps events for %s. When %s has caught up, run: seambus log remove --config %s --topic %s --group %[1]s --discard",
+			all = append(all, fmt.Sprintf("The sql transport retains events for %s. When %s has caught up, run: seambus log remove --config %s --topic %s --group %[1]s --discard",
 				o.From, o.To, r.config, topic))
 		}
 	}
-	all = append(all, "Idempotency keys and the derived ids of follow-up events depend on the group's name. If a handler gets an event again, "+
-		"as in a retry, a redrive or a repair, other systems do not recognise what it did under the old name.")
+	all = append(all, "Idempotency keys and the derived IDs of follow-up events depend on the group's name. If a handler receives an event again, "+
+		"as in a retry, a redrive or a repair, other systems do not recognize what it did under the old name.")
 	if from.Watches() {
 		all = append(all, "The group of bus.Watch is named after its service. Watchers use the new name only if the service is renamed to match it.")
 	}
 	if from.InRouter() {
-		all = append(all, fmt.Sprintf("In a plain router, further handlers of a topic have groups whose names are made from %s. These are not renamed: "+
+		all = append(all, fmt.Sprintf("In a standalone router, additional handlers of a topic use group names that are derived from %s. These are not renamed: "+
 			"keep them with Inbox.MiddlewareAs.", o.From))
 	}
 	return all
@@ -318,7 +318,7 @@ type renameReport struct {
 
 // print leaves the refusals to the command's error.
 func (r *renameReport) print(out io.Writer) error {
-	what := "would get"
+	what := "would receive"
 	if r.Renamed {
 		what = "now have"
 	}

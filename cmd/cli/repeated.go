@@ -45,7 +45,7 @@ func repeated(c *cobra.Command) (err error) {
 			return
 		}
 		if v, ok := f.Value.(*watchedValue); ok && len(v.given) > 1 {
-			err = errors.Join(err, fmt.Errorf("%w: --%s is given %d times, but %s takes one: run the command once for each",
+			err = errors.Join(err, fmt.Errorf("%w: --%s is specified %d times, but %s accepts only one: run the command once for each value",
 				errUsage, f.Name, len(v.given), c.CommandPath()))
 		}
 	})

@@ -30,7 +30,7 @@ func TestNoCommandIgnoresARepeatedSelector(t *testing.T) {
 				continue
 			}
 			code, _, errOut := call(t, append(words(name), "--"+flag, "a", "--"+flag, "b")...)
-			if code != exitUsage || !strings.Contains(errOut, "--"+flag+" is given 2 times") {
+			if code != exitUsage || !strings.Contains(errOut, "--"+flag+" is specified 2 times") {
 				t.Errorf("%s --%s: exit %d, %s", name, flag, code, errOut)
 			}
 		}

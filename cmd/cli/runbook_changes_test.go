@@ -106,7 +106,7 @@ func TestRunbookForRenamingAGroup(t *testing.T) {
 		r.configure("billing", "subscriptions: {orders/letters: {}}")
 		r.create(" --config billing.yaml")
 		r.ask("step 1", "stopped") // the new group
-		r.run("inbox rename --config billing.yaml --group billing --to letters --by ada --why early --force", exitFailed, "a process of it reads orders")
+		r.run("inbox rename --config billing.yaml --group billing --to letters --by ada --why early --force", exitFailed, "it is still consuming orders")
 		r.stop("billing")
 		r.publish("a2")
 		r.ask("step 2", "stopped")

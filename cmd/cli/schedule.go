@@ -26,27 +26,27 @@ type scheduleFlags struct {
 
 func scheduleCommand() *cobra.Command {
 	f := new(scheduleFlags)
-	group := &cobra.Command{Use: "schedule", Short: "Show the latest events of a schedule, or run it now", Args: usage(cobra.NoArgs)}
+	group := &cobra.Command{Use: "schedule", Short: "Inspect or trigger a schedule", Args: usage(cobra.NoArgs)}
 	flags := group.PersistentFlags()
 	f.bind(flags)
-	flags.StringVar(&f.outbox, "outbox", "", "the outbox that has the schedule; needed only if several have the name")
-	flags.StringVar(&f.sender, "source", "", "the source that has the schedule; needed only if several have the name")
+	flags.StringVar(&f.outbox, "outbox", "", "the schedule's outbox; required only if the name is ambiguous")
+	flags.StringVar(&f.sender, "source", "", "the schedule's source; required only if the name is ambiguous")
 	flags.BoolVar(&f.asJSON, "json", false, "print JSON")
 	show := &cobra.Command{
-		Use: "show NAME", Short: "Show the latest events of a schedule, and what became of them", Args: usage(cobra.ExactArgs(1)), RunE: f.onSchedule(f.show),
+		Use: "show NAME", Short: "Show a schedule's latest events and their outcomes", Args: usage(cobra.ExactArgs(1)), RunE: f.onSchedule(f.show),
 		Example: "  seambus schedule show nightly-report --config shop.yaml --config billing.yaml",
 	}
 	run := &cobra.Command{
-		Use: "run NAME", Short: "Ask the service to record one more event of a schedule now", Args: usage(cobra.ExactArgs(1)), RunE: f.onSchedule(f.run),
-		Long: `Stores a request, and prints the id that its event will have. A process that has the schedule records the event within seconds. If none
-runs, the request waits, and expires after an hour. The regular times do not change.
+		Use: "run NAME", Short: "Trigger a schedule now", Args: usage(cobra.ExactArgs(1)), RunE: f.onSchedule(f.run),
+		Long: `Requests one extra event from a schedule and prints the ID that the event will have. A process that runs the schedule records the event within
+seconds. If no such process is running, the request waits, and expires after an hour. The regular schedule is not affected.
 
-It is safe to repeat the command. It gets the event of an earlier request if that still waits, is not a minute old, or had the same --by and
---why within an hour.`,
+The command is safe to rerun. It returns the event of an earlier request if that request is still pending, is less than a minute old, or was
+made within the last hour with the same --by and --why.`,
 		Example: "  seambus schedule run nightly-report --config seambus.yaml --by ann --why 'the prices were wrong'",
 	}
-	run.Flags().StringVar(&f.order.By, "by", "", "your name, for the audit; required")
-	run.Flags().StringVar(&f.order.Why, "why", "", "the reason, for the audit; required")
+	run.Flags().StringVar(&f.order.By, "by", "", "your name, for the audit log; required")
+	run.Flags().StringVar(&f.order.Why, "why", "", "reason, for the audit log; required")
 	group.AddCommand(show, run)
 	return group
 }
@@ -100,7 +100,7 @@ func (f *scheduleFlags) show(c *cobra.Command, s *schedules.Schedule, services [
 	}
 	sayf(out, "%s\n", printable(title))
 	if len(h.Occurrences) == 0 {
-		sayf(out, "It has had no event yet.\n")
+		sayf(out, "It has not recorded any events yet.\n")
 		return nil
 	}
 	var t table
@@ -128,7 +128,7 @@ func outcomeOf(o *schedules.Occurrence) string {
 		}
 		answers = append(answers, answer)
 	}
-	return cmp.Or(strings.Join(answers, "; "), "recorded; no inbox here knows a group of its topic")
+	return cmp.Or(strings.Join(answers, "; "), "recorded; none of these inboxes has a group for its topic")
 }
 
 func (f *scheduleFlags) run(c *cobra.Command, s *schedules.Schedule, _ []fleet.Service) error {
@@ -144,10 +144,10 @@ func (f *scheduleFlags) run(c *cobra.Command, s *schedules.Schedule, _ []fleet.S
 	case f.asJSON:
 		return printJSON(out, map[string]any{"id": id, "repeated": repeated})
 	case repeated:
-		sayf(out, "already requested: event %s\nFor another event, wait until this one is recorded and a minute old, and give another reason.\n", id)
+		sayf(out, "already requested: event %s\nTo request another one, wait until this one is recorded and a minute old, and use a different --why.\n", id)
 	default:
-		sayf(out, "requested: event %s\nA running process that has the schedule records it within seconds. The request expires in an hour.\n", id)
+		sayf(out, "requested: event %s\nA process that runs the schedule will record it within seconds. The request expires in an hour.\n", id)
 	}
-	sayf(out, "`seambus schedule show %s` shows what became of it.\n", printable(s.Name))
+	sayf(out, "`seambus schedule show %s` shows its outcome.\n", printable(s.Name))
 	return nil
 }

@@ -18,7 +18,7 @@ func TestTheTextHasEachCauseAndMetricsOnlyTheLargestOfAProblem(t *testing.T) {
 	r := &status.Report{Groups: []*status.Group{g}}
 	var text strings.Builder
 	const want = "  4 since 2026-03-02T09:14:05Z: no template\n  1 since 2026-03-02T09:14:05Z: down\n" +
-		"    for example the event e7 of the key \"k\": down "
+		"    for example, event e7 with key \"k\": down "
 	if err := printStatus(&text, r); err != nil || !strings.Contains(text.String(), want) || !strings.Contains(text.String(), "503") || strings.Contains(text.String(), "\x1b") {
 		t.Errorf("%v:\n%s", err, &text)
 	}

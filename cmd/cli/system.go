@@ -49,7 +49,7 @@ func (f systemFiles) sources() (all []*system.Source) {
 	for _, file := range f.files {
 		s, err := f.source(file)
 		if err != nil {
-			s = &system.Source{Err: errors.New("`seambus check` finds problems in it")}
+			s = &system.Source{Err: errors.New("the file is invalid: run `seambus check`")}
 		}
 		s.File = withoutLogins(file, f.files)
 		s.Retired = append(s.Retired, f.retired...)

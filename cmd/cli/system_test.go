@@ -172,7 +172,7 @@ func TestAllToolsFindAGroupWithTwoInboxes(t *testing.T) {
 		code, _, _ := call(t, append([]string{"verify"}, l.flags...)...)
 		return code == exitBroken
 	})
-	out := l.prints("verify", exitBroken, "warning: "+finding, "first correct the configurations as the warnings above say, or more events will be lost; events are missing")
+	out := l.prints("verify", exitBroken, "warning: "+finding, "first correct the config files as described in the warnings above, or more events will be lost; events are missing")
 	if rows := regexp.MustCompile(`(?m)^orders +notify .* (mail|sms)$`).FindAllString(out, -1); len(rows) != 2 {
 		t.Errorf("want a row for each service in\n%s", out)
 	}

@@ -35,26 +35,26 @@ type tailFlags struct {
 func tailCommand(own ownDrivers) *cobra.Command {
 	f := &tailFlags{own: own}
 	c := &cobra.Command{
-		Use: "tail", Short: "Print the new events of a topic until interrupted", Args: usage(cobra.NoArgs),
-		Long: `Prints a line for each new event: its time, type, key and id. The command takes nothing from a group and leaves nothing behind.
-Its first line on standard error says what it follows. Events that come after this line are shown.
+		Use: "tail", Short: "Print a topic's new events until interrupted", Args: usage(cobra.NoArgs),
+		Long: `Prints one line per new event, with its time, type, key and ID. It does not affect any group and creates nothing on the broker. The first
+line on standard error says what it is following; events published after that line are shown.
 
-- On kafka, nats and sql it reads the broker, so it shows the messages of all producers. If the topic is changing its broker, it reads
-  the new one.
-- Other transports deliver only to groups. The command then follows the file's outboxes, so name the producer's file. It shows the
-  events that the service records, also before a relay has published them.
+- On kafka, nats and sql, it reads from the broker, so it shows the messages of all producers. During a broker migration it reads from
+  the new broker.
+- Other transports deliver only to groups, so it follows the outboxes instead; pass the producer's config file. It then shows the events
+  that this service records, even before a relay has published them.
 
-An encrypted payload is not decrypted.`,
+Encrypted payloads are not decrypted.`,
 		Example: "  seambus tail --config shop.yaml --topic orders\n  seambus tail --config shop.yaml --topic orders --key 41 --payload --json",
 		RunE:    func(c *cobra.Command, _ []string) error { return unlessInterrupted(c.Context(), f.run(c)) },
 	}
-	c.Flags().StringVar(&f.file, "config", "", "the service's configuration `FILE`")
-	c.Flags().StringVar(&f.topic, "topic", "", "the topic; required")
-	c.Flags().StringVar(&f.kind, "type", "", "only events of this type")
+	c.Flags().StringVar(&f.file, "config", "", "the service's config `FILE`")
+	c.Flags().StringVar(&f.topic, "topic", "", "topic name; required")
+	c.Flags().StringVar(&f.kind, "type", "", "filter by event type")
 	c.Flags().StringVar(&f.key, "key", "", "only events with this partition key")
 	c.Flags().BoolVar(&f.payload, "payload", false, "also show the payload; with --json in base64, and as payload_json if it is JSON")
-	c.Flags().BoolVar(&f.asJSON, "json", false, "print one JSON object on each line, with all headers")
-	c.Flags().IntVar(&f.limit, "limit", 0, "end after this many events (default: no limit)")
+	c.Flags().BoolVar(&f.asJSON, "json", false, "print one JSON object per line, including all headers")
+	c.Flags().IntVar(&f.limit, "limit", 0, "exit after this many events (default: no limit)")
 	return c
 }
 
@@ -111,11 +111,11 @@ func (f *tailFlags) sources(c *cobra.Command, all *services, s *loadedService) (
 		}
 		sources = append(sources, source)
 	}
-	why := "it is impossible to read the transport " + name + " without a group"
+	why := "cannot read the transport " + name + " without a group"
 	if sources == nil {
-		return nil, fmt.Errorf("%w: %s, and %s has no outbox: name the file of the topic's producer", errUsage, why, f.file)
+		return nil, fmt.Errorf("%w: %s, and %s has no outbox: pass the config file of the topic's producer", errUsage, why, f.file)
 	}
-	c.PrintErrf("%s, so tail follows the outbox: events of other services, and those that are published directly, are not shown\n", why)
+	c.PrintErrf("%s, so tail follows the outbox: events from other services and directly published events are not shown\n", why)
 	return sources, nil
 }
 
@@ -138,7 +138,7 @@ func (f *tailFlags) openBroker(ctx context.Context, all *services) (tail.Source,
 
 func (f *tailFlags) openOutbox(c *cobra.Command, all *services, at *store) (tail.Source, error) {
 	if at.retention == 0 {
-		return nil, fmt.Errorf("%w: outboxes.%s.retention is 0, so a relay deletes events before tail sees them: give the service a retention, such as 1h", errUsage, at.name)
+		return nil, fmt.Errorf("%w: outboxes.%s.retention is 0, so a relay deletes events before tail sees them: set a retention such as 1h", errUsage, at.name)
 	}
 	db, err := all.pool(at.place)
 	if err == nil {

@@ -24,7 +24,7 @@ type serviceFlags struct {
 }
 
 func (f *serviceFlags) bind(flags *pflag.FlagSet) {
-	flags.StringArrayVar(&f.files, "config", nil, "take databases and table prefixes from this configuration `FILE`; repeat it for several services"+envHelp)
+	flags.StringArrayVar(&f.files, "config", nil, "a service's config `FILE`; may be repeated"+envHelp)
 	f.bindSource(flags)
 }
 

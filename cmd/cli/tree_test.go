@@ -20,7 +20,7 @@ func TestAMistypedCommandIsWrongUsageInTheWholeTree(t *testing.T) {
 	visit = func(c *cobra.Command) {
 		path, stray := strings.Fields(c.CommandPath())[1:], []string{"oops"}
 		const unknown = `unknown command "oops"`
-		refused("wrong usage", path, stray, stray, stray) // no command takes three arguments
+		refused("invalid usage", path, stray, stray, stray) // no command takes three arguments
 		refused(unknown, []string{"help"}, path, stray)
 		for _, line := range [][]string{slices.Concat([]string{"help"}, path), slices.Concat(path, []string{"--help"})} {
 			if code, out, _ := call(t, line...); code != exitOK || !strings.Contains(out, "Usage:") {
@@ -28,7 +28,7 @@ func TestAMistypedCommandIsWrongUsageInTheWholeTree(t *testing.T) {
 			}
 		}
 		if c.HasSubCommands() {
-			refused("wrong usage", path)
+			refused("invalid usage", path)
 			for _, flag := range [][]string{nil, {"--help"}, {"--no-such-flag", "x"}} {
 				refused(unknown, path, stray, flag)
 			}

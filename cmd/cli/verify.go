@@ -18,8 +18,8 @@ import (
 
 var (
 	errMissing    = errors.New("events are missing")
-	errOrphans    = errors.New("groups have handled events that their producers' outboxes do not have (orphans)")
-	errUnverified = errors.New("it is unknown whether everything has arrived")
+	errOrphans    = errors.New("groups have handled events that are not in their producers' outboxes (orphans)")
+	errUnverified = errors.New("could not verify that all events have arrived")
 )
 
 type verifyFlags struct {
@@ -36,35 +36,36 @@ func verifyCommand(own ownDrivers) *cobra.Command {
 	f := new(verifyFlags)
 	f.own = own
 	c := &cobra.Command{
-		Use: "verify", Short: "Check that each group has got all published events, and repair what is missing", Args: usage(cobra.NoArgs),
-		Long: `Compares the events in the outboxes with what each group has done. Name the configurations of the producers and of the consumers. The services
-may be running or stopped. Without --repair the command changes nothing.
+		Use: "verify", Short: "Check that each group has received all published events, and repair gaps", Args: usage(cobra.NoArgs),
+		Long: `Compares the events in the outboxes with each group's inbox. Pass the config files of all producers and consumers, which can be running or
+stopped. The command is read-only unless you add --repair.
 
-The command sees only the events that an outbox still has. On Kafka, NATS and sql it reads the waiting messages, so it needs a consumer's permissions.
-Other brokers do not show them, so the command waits up to a minute for the events that a group lacks. An event that has still not arrived is
-missing if a later event of its key has arrived, and otherwise unknown. --repair stores both kinds in the inbox, which drops later copies.
+It can check only events that an outbox still retains. On Kafka, NATS and sql it reads the waiting messages, so it needs a consumer's
+permissions. Other brokers do not expose them, so it waits up to a minute for events that a group has not received. An event that still has
+not arrived is reported as missing if a later event with the same key has arrived, and as unknown otherwise. --repair stores both kinds in the
+inbox, which deduplicates later copies.
 
-A repair refuses a key if it cannot keep the key's order: the group has a later event of the key, or lacks one from before --since, or on SQS
-from before its first start. The output lists these events. With --dry-run the exit code is 5 if there is anything to repair.
+A repair skips a key if it cannot preserve its ordering: the group already has a later event with that key, or is missing one from before
+--since or, on SQS, from before its first startup. The output lists these events. With --dry-run, the exit code is 5 if there is anything to repair.
 
-Exit codes: 0 nothing is lost, or all is repaired, 5 events are missing, or are orphans, which no repair removes, 7 something could not be checked.`,
+Exit codes: 0 nothing is missing or all was repaired, 5 events are missing or are orphans (which a repair cannot fix), 7 something could not be checked.`,
 		Example: `  seambus verify --config shop.yaml --config billing.yaml --since 24h
   seambus verify --config shop.yaml --config billing.yaml --repair --by ada --why "billing was restored"`,
 		RunE: f.run,
 	}
 	flags := c.Flags()
-	flags.StringArrayVar(&f.files, "config", nil, "configuration `FILE` of a service; repeat it for each producer and consumer"+envHelp)
-	flags.StringVar(&f.since, "since", "", "leave out events that were published before this time: RFC 3339, or a duration before now, for example 48h")
+	flags.StringArrayVar(&f.files, "config", nil, "config `FILE` of a service; repeat for each producer and consumer"+envHelp)
+	flags.StringVar(&f.since, "since", "", "skip events published before this time: RFC 3339, or a duration such as 48h")
 	flags.StringArrayVar(&f.options.Topics, "topic", nil, "only this topic; may be repeated")
 	flags.StringArrayVar(&f.options.Groups, "group", nil, "only this group; may be repeated")
 	f.retired.bind(flags)
 	flags.IntVar(&f.options.MaxIDs, "ids", 0, "maximum number of events in each list (default: 20, and 1000 with --json)")
 	flags.BoolVar(&f.json, "json", false, "print JSON")
-	flags.BoolVar(&f.repair, "repair", false, "give the missing events to the groups that lack them")
-	flags.BoolVar(&f.order.DryRun, "dry-run", false, "with --repair: count the events and change nothing")
-	flags.BoolVar(&f.order.OutOfOrder, "out-of-order", false, "with --repair: also if the group has a later event of the key; older data may overwrite newer data")
-	flags.StringVar(&f.order.By, "by", "", "with --repair: who you are, for the audit")
-	flags.StringVar(&f.order.Why, "why", "", "with --repair: the reason, for the audit")
+	flags.BoolVar(&f.repair, "repair", false, "deliver missing events to their groups")
+	flags.BoolVar(&f.order.DryRun, "dry-run", false, "with --repair: count the events without repairing them")
+	flags.BoolVar(&f.order.OutOfOrder, "out-of-order", false, "with --repair: repair even if the group has a later event with the same key; older data may overwrite newer data")
+	flags.StringVar(&f.order.By, "by", "", "with --repair: your name, for the audit log")
+	flags.StringVar(&f.order.Why, "why", "", "with --repair: reason, for the audit log")
 	return c
 }
 
@@ -100,7 +101,7 @@ func (f *verifyFlags) run(c *cobra.Command, _ []string) (err error) {
 		return err
 	}
 	if err = f.verdict(r); err != nil && misconfigured {
-		return fmt.Errorf("first correct the configurations as the warnings above say, or more events will be lost; %w", err)
+		return fmt.Errorf("first correct the config files as described in the warnings above, or more events will be lost; %w", err)
 	}
 	return err
 }
@@ -120,7 +121,7 @@ func (f *verifyFlags) warnOfSystem(c *cobra.Command) (found bool) {
 func (f *verifyFlags) check() (err error) {
 	var errs []error
 	if len(f.files) == 0 {
-		errs = append(errs, errors.New("--config FILE is required, for each producer and consumer"))
+		errs = append(errs, errors.New("--config FILE is required for each producer and consumer"))
 	}
 	if f.options.Since, err = input.Time(f.since, time.Now()); err != nil {
 		errs = append(errs, fmt.Errorf("--since: %w", err))
@@ -128,7 +129,7 @@ func (f *verifyFlags) check() (err error) {
 		errs = append(errs, fmt.Errorf("--since is %.40q, want a time in the past", f.since))
 	}
 	if slices.Contains(f.options.Topics, "") || slices.Contains(f.options.Groups, "") {
-		errs = append(errs, errors.New("--topic or --group is empty: leave it out to select every value"))
+		errs = append(errs, errors.New("--topic or --group is empty: omit it to select all values"))
 	}
 	if f.options.Retired, err = f.retired.parse(f.files); err != nil {
 		errs = append(errs, err)
@@ -137,7 +138,7 @@ func (f *verifyFlags) check() (err error) {
 		errs = append(errs, fmt.Errorf("--ids is %d, want 1 or more", f.options.MaxIDs))
 	}
 	if !f.repair && f.order != (verify.Order{}) {
-		errs = append(errs, errors.New("--dry-run, --out-of-order, --by and --why need --repair"))
+		errs = append(errs, errors.New("--dry-run, --out-of-order, --by and --why require --repair"))
 	}
 	if f.repair && !f.order.DryRun && !dialect.Signed(f.order.By, f.order.Why) {
 		errs = append(errs, errAudit)
@@ -169,13 +170,13 @@ func (f *verifyFlags) verdict(r *verify.Report) error {
 	case refused > 0:
 		return fmt.Errorf("%w: %d cannot be repaired in order, and the output marks their keys with the reason; "+
 			"if the group's handlers accept older events after newer ones, add --out-of-order; "+
-			"a transport without order needs this flag too, because the repair then ignores the events' versions", errMissing, refused)
+			"a transport without ordering also requires this flag, because the repair then ignores the events' versions", errMissing, refused)
 	case missing > 0 && !repaired:
-		return fmt.Errorf("%w: %d; give them to their groups with --repair --by NAME --why REASON", errMissing, missing)
+		return fmt.Errorf("%w: %d; deliver them to their groups with --repair --by NAME --why REASON", errMissing, missing)
 	case given > 0 && !repaired: // the broker may not show whether it has them
-		return fmt.Errorf("%w, or have not arrived yet: %d; give them to their groups with --repair --by NAME --why REASON", errMissing, given)
+		return fmt.Errorf("%w, or have not arrived yet: %d; deliver them to their groups with --repair --by NAME --why REASON", errMissing, given)
 	case orphans > 0 && given > 0 && repaired:
-		return fmt.Errorf("the repair succeeded (events given to groups: %d), but %w", given, orphansError(orphans, doubts))
+		return fmt.Errorf("the repair succeeded (events delivered to groups: %d), but %w", given, orphansError(orphans, doubts))
 	case orphans > 0:
 		return orphansError(orphans, doubts)
 	case doubts > 0:
@@ -185,13 +186,13 @@ func (f *verifyFlags) verdict(r *verify.Report) error {
 }
 
 func orphansError(orphans int64, doubts int) error {
-	advice := `A repair cannot bring orphans back. Was their producer's database restored, or did it lose commits?
-If the producer recorded them in handlers, as a saga does, repair its groups and start it: it records them again.
-They get the same ids, so groups drop the copies, and they are no longer orphans. docs/reference/handling.md lists the exceptions.
-For orphans that stay, correct the data of their keys, and then compare with --since.
-Events of b.Publish can also look like orphans. See docs/reference/commands.md#verify.`
+	advice := `A repair cannot restore orphans. Was their producer's database restored, or did it lose commits?
+If the producer recorded them in handlers, as a saga does, repair its groups and start it, so that it records them again.
+They get the same IDs, so groups deduplicate them and they are no longer orphans. docs/reference/handling.md lists the exceptions.
+For orphans that remain, correct the data for their keys, then verify with --since.
+Events sent with Bus.Publish can also look like orphans. See docs/reference/commands.md#verify.`
 	if doubts > 0 {
-		advice += "\nSome things could not be checked; the report calls them unknown."
+		advice += "\nSome things could not be checked and are reported as unknown."
 	}
 	return fmt.Errorf("%w: %d\n%s", errOrphans, orphans, advice)
 }
@@ -240,12 +241,12 @@ func (f *verifyFlags) print(out io.Writer, r *verify.Report) error {
 		}
 		printIDs(out, title, g.UnknownEvents, g.Unknown)
 		printIDs(out, name+": cannot be repaired in order", g.RefusedEvents, g.Refused)
-		printIDs(out, name+": handled once, and a copy with other content was dropped; compare if more than a time can differ", g.ChangedEvents, g.Changed)
+		printIDs(out, name+": handled once, and a copy with other content was dropped; compare them if more than a timestamp can differ", g.ChangedEvents, g.Changed)
 		if g.BeforeGroup > 0 {
-			sayf(out, "%s: %d before the group's time; it began with new events\n", name, g.BeforeGroup)
+			sayf(out, "%s: %d before the group's first startup; it started with new events\n", name, g.BeforeGroup)
 		}
 		if !g.KeptFrom.IsZero() {
-			sayf(out, "not checked: %s: events from before %s, which the outbox or the inbox does not keep\n", name, g.KeptFrom.Format(time.RFC3339))
+			sayf(out, "not checked: %s: events from before %s, which the outbox or the inbox no longer retains\n", name, g.KeptFrom.Format(time.RFC3339))
 		}
 		for _, doubt := range g.Doubts {
 			sayf(out, "unknown: %s: %s\n", name, printable(doubt))
@@ -256,7 +257,7 @@ func (f *verifyFlags) print(out io.Writer, r *verify.Report) error {
 			sayf(out, "%s: repaired %d; they are now stored for the group\n", name, g.Repaired)
 		}
 		if g.Reused > 0 {
-			sayf(out, "%s: %d have reused ids; a repair stores them as stale, and `seambus deadletter redrive --stale` then lets the group handle them\n", name, g.Reused)
+			sayf(out, "%s: %d have reused IDs; a repair stores them as stale, and `seambus deadletter redrive --stale` then lets the group handle them\n", name, g.Reused)
 		}
 	}
 	for _, topic := range r.UnreadTopics {
@@ -266,7 +267,7 @@ func (f *verifyFlags) print(out io.Writer, r *verify.Report) error {
 		sayf(out, "unknown: %s\n", printable(doubt))
 	}
 	if !f.order.DryRun && slices.ContainsFunc(r.Groups, func(g verify.Group) bool { return g.Repaired > 0 }) {
-		sayf(out, "The counts are from before the repair. Let the groups run, and check with `seambus verify` until the status is complete.\n")
+		sayf(out, "The counts are from before the repair. Let the groups run, and rerun `seambus verify` until the status is complete.\n")
 	}
 	return err
 }
@@ -310,7 +311,7 @@ func printIDs(out io.Writer, title string, events []verify.Event, total int64) {
 
 func printOrigin(out io.Writer, what string, o *verify.Origin) {
 	if o != nil {
-		place := cmp.Or(o.Place, "a row that no given outbox has")
+		place := cmp.Or(o.Place, "a row that is in none of the given outboxes")
 		sayf(out, "    %s at %s, key %q, from %s\n", what, o.At.Format(time.RFC3339), o.Key, printable(place))
 	}
 }

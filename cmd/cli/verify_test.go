@@ -15,7 +15,7 @@ func TestARepairThatLeavesOrphansSaysThatItSucceeded(t *testing.T) {
 	restore()
 	const both = "verify --config shop.yaml --config billing.yaml"
 	r.run(both+" --repair --by ada --why restored", exitBroken,
-		"billing  orphans", "the repair succeeded (events given to groups: 1), but", "(orphans): 1", "the same ids, so groups drop the copies")
+		"billing  orphans", "the repair succeeded (events delivered to groups: 1), but", "(orphans): 1", "the same IDs, so groups deduplicate them")
 	r.run(both, exitBroken, "billing  orphans", "seambus: groups have handled", "--since")
 	r.run(both+" --json", exitBroken, `"status": "missing"`)
 }
@@ -23,7 +23,7 @@ func TestARepairThatLeavesOrphansSaysThatItSucceeded(t *testing.T) {
 func TestVerifyReportsAllWrongFlags(t *testing.T) {
 	t.Parallel()
 	r := &runbook{T: t}
-	r.run("verify --since -1h --ids -1 --topic '' --dry-run --retired a", exitUsage, "--retired is", "--config FILE", "in the past", "--ids is -1", "is empty", "need --repair")
+	r.run("verify --since -1h --ids -1 --topic '' --dry-run --retired a", exitUsage, "--retired is", "--config FILE", "in the past", "--ids is -1", "is empty", "require --repair")
 	r.run("verify --config a.yaml --repair", exitUsage, "--by and --why")
 	r.run("verify --config a.yaml --config b.yaml", exitUsage, "a.yaml", "b.yaml")
 }

@@ -49,5 +49,5 @@ func TestARefusedRepairSaysWhyATransportWithoutOrderNeedsTheFlag(t *testing.T) {
 	t.Parallel()
 	f := verifyFlags{repair: true}
 	err := f.verdict(&verify.Report{Groups: []verify.Group{{Missing: 1, Refused: 1}}})
-	wantText(t, fmt.Sprint(err), "add --out-of-order", "a transport without order needs this flag too", "versions")
+	wantText(t, fmt.Sprint(err), "add --out-of-order", "a transport without ordering also requires this flag", "versions")
 }

@@ -30,8 +30,8 @@ type verifyWatch struct {
 }
 
 func (w *verifyWatch) bind(flags *pflag.FlagSet) {
-	flags.DurationVar(&w.every, "verify-every", 0, "compare outboxes and inboxes like seambus verify, with this pause between two runs, for example 10m (default: never)")
-	flags.DurationVar(&w.since, "verify-since", 24*time.Hour, "with --verify-every: compare the events of this time before now")
+	flags.DurationVar(&w.every, "verify-every", 0, "run seambus verify periodically, with this pause between runs, for example 10m (default: never)")
+	flags.DurationVar(&w.since, "verify-since", 24*time.Hour, "with --verify-every: how far back to compare events")
 	flags.StringArrayVar(&w.topics, "verify-topic", nil, "with --verify-every: only this topic; may be repeated")
 }
 
@@ -94,7 +94,7 @@ func (w *verifyWatch) check(files []string) (err error) {
 		err = errors.Join(err, fmt.Errorf("--verify-since is %v, want at least twice --verify-every, so that each event is compared", w.since))
 	}
 	if len(files) == 0 {
-		err = errors.Join(err, errors.New("--verify-every needs --config, for each producer and consumer"))
+		err = errors.Join(err, errors.New("--verify-every requires --config, for each producer and consumer"))
 	}
 	return err
 }

@@ -38,7 +38,7 @@ func recorded(info *debug.BuildInfo) built {
 
 func versionCommand() *cobra.Command {
 	return &cobra.Command{
-		Use: "version", Short: "Print module version, commit and Go version", Example: "  seambus version", Args: usage(cobra.NoArgs),
+		Use: "version", Short: "Print the version, commit and Go version", Example: "  seambus version", Args: usage(cobra.NoArgs),
 		Run: func(c *cobra.Command, _ []string) {
 			b := build()
 			sayf(c.OutOrStdout(), "seambus %s\ncommit  %s\ngo      %s %s/%s\n", b.version, b.commit, runtime.Version(), runtime.GOOS, runtime.GOARCH)

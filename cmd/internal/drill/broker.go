@@ -52,7 +52,7 @@ func (b *broker) held() int {
 	return b.memory.Held()
 }
 
-var errGone = errors.New("drill: the consumer was killed before the acknowledgement")
+var errGone = errors.New("drill: the consumer was killed before its acknowledgment")
 
 // lose ends the lease of a message, as if its consumer had been killed. It returns true for a real
 // broker, for which the consumer returns an error instead; see gone.

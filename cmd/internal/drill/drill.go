@@ -1,5 +1,5 @@
-// Package drill sends orders through outbox, broker and inbox, makes one thing fail, and then
-// checks in the tables that the guarantees were kept.
+// Package drill sends test orders through an outbox, a broker and an inbox, injects one failure,
+// and then checks in the tables that the delivery guarantees held.
 package drill
 
 import (
@@ -25,16 +25,16 @@ import (
 	"github.com/seambus/seambus/transport"
 )
 
-// The drills.
+// The available drills.
 const (
 	Rollback      = "rollback"       // every third order is rolled back after its event was recorded
 	Outage        = "outage"         // the broker is unavailable for a while
 	RelayCrash    = "relay-crash"    // the relay is killed between publish and mark
 	ConsumerCrash = "consumer-crash" // the consumer is killed between commit and ack
-	HandlerOutage = "handler-outage" // a system that the handler calls is down for a while
+	HandlerOutage = "handler-outage" // a dependency of the handler is down for a while
 )
 
-// Names returns all drills.
+// Names returns the names of all drills.
 func Names() []string { return []string{Rollback, Outage, RelayCrash, ConsumerCrash, HandlerOutage} }
 
 const (
@@ -45,8 +45,8 @@ const (
 	patience = 60 * time.Second
 )
 
-// Topic and Group are the names that a drill uses on a broker. It ignores messages of earlier
-// drills.
+// Topic and Group are the names that a drill uses on a broker. Messages from earlier drills are
+// ignored.
 const (
 	Topic = "seambus-drill"
 	Group = "drill"
@@ -60,14 +60,14 @@ type Config struct {
 	For   time.Duration
 	Scale int
 	// Transport is the broker of the drill. It must accept the topic [Topic] and the group [Group].
-	// The caller closes it. Default: a broker in this process.
+	// The caller closes it. Default: an in-process broker.
 	Transport transport.Transport
 	// Broker wraps the transport. Tests use it to make a drill fail.
 	Broker func(transport.Transport) transport.Transport
 }
 
-// Result is the result of a drill. Outside and During say how long the transactions of orders took
-// without and during the outage.
+// Result contains a drill's measurements. Outside and During are the latencies of the order
+// transactions outside and during the outage. Broken lists the guarantees that did not hold.
 type Result struct {
 	Drill      string   `json:"drill"`
 	Created    int64    `json:"created"`
@@ -83,7 +83,7 @@ type Result struct {
 	Broken     []string `json:"broken"`
 }
 
-// Times summarizes how long orders took, in milliseconds.
+// Times summarizes the latency of placing an order, in milliseconds.
 type Times struct {
 	Orders int     `json:"orders"`
 	P50    float64 `json:"p50_ms"`

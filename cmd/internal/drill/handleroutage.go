@@ -10,7 +10,7 @@ import (
 	"github.com/seambus/seambus/middleware"
 )
 
-var errDown = errors.New("drill: the called system is down")
+var errDown = errors.New("drill: the handler's dependency is down")
 
 // retryOptions returns a policy whose attempts end within the handler's outage. With the default
 // policy, events would survive a short drill even if the subscription did not notice the outage.
