@@ -9,11 +9,11 @@ import (
 	"github.com/ThreeDotsLabs/watermill/message"
 
 	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/internal/consume"
 	"github.com/seambus/seambus/internal/db/dbpool"
 	"github.com/seambus/seambus/internal/db/dialect"
 	"github.com/seambus/seambus/internal/events/header"
 	"github.com/seambus/seambus/internal/events/metadata"
-	"github.com/seambus/seambus/internal/swap"
 	"github.com/seambus/seambus/transport"
 )
 
@@ -37,15 +37,14 @@ func (r *Routes) Subscriptions(ctx context.Context) ([]transport.Subscription, e
 	}, `SELECT topic, grp FROM seambus_routes`)
 }
 
-// Brokers returns each subscription that has run on a bus, with the kind of its broker or "".
-func (r *Routes) Brokers(ctx context.Context) (map[transport.Subscription]swap.Broker, error) {
-	brokers := make(map[transport.Subscription]swap.Broker)
+// Brokers returns the stored types, which include the broker, of each subscription that a bus has run.
+func (r *Routes) Brokers(ctx context.Context) (map[transport.Subscription]consume.Types, error) {
+	brokers := make(map[transport.Subscription]consume.Types)
 	return brokers, r.run.Rows(ctx, r.db, func(rows *sql.Rows) error {
 		var sub transport.Subscription
 		var stored []byte
 		err := rows.Scan(&sub.Group, &sub.Topic, &stored)
-		types := decodeTypes(stored)
-		brokers[sub] = swap.Broker{Kind: types.Broker, ID: types.BrokerID}
+		brokers[sub] = decodeTypes(stored)
 		return err
 	}, `SELECT grp, topic, types FROM seambus_retentions WHERE types IS NOT NULL`)
 }
