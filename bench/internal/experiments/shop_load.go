@@ -101,7 +101,7 @@ func (s *shop) measure(ctx context.Context, n int, work func() error) (frame.Sam
 }
 
 // daysKept has the default retention of each table that gets a row for each event.
-var daysKept = map[string]float64{"outbox": 7, "log": 1, "inbox": 14}
+var daysKept = map[string]float64{"outbox": 21, "log": 1, "inbox": 28}
 
 // addDisk adds the bytes that an event takes in each table with its indexes, and the size that the
 // tables reach in an ordinary service. It adds nothing for a side without these tables.
