@@ -243,7 +243,7 @@ func (f *verifyFlags) print(out io.Writer, r *verify.Report) error {
 		printIDs(out, name+": cannot be repaired in order", g.RefusedEvents, g.Refused)
 		printIDs(out, name+": handled once, and a copy with other content was dropped; compare them if more than a timestamp can differ", g.ChangedEvents, g.Changed)
 		if g.BeforeGroup > 0 {
-			sayf(out, "%s: %d before the group's first startup; it started with new events\n", name, g.BeforeGroup)
+			sayf(out, "%s: %d before the group's time, because it started with new events\n", name, g.BeforeGroup)
 		}
 		if !g.KeptFrom.IsZero() {
 			sayf(out, "not checked: %s: events from before %s, which the outbox or the inbox no longer retains\n", name, g.KeptFrom.Format(time.RFC3339))

@@ -84,7 +84,7 @@
 
 - promise: verify says that follow-up events get the same ids after a repair.
   file: cmd/cli/verify.go
-  old: They get the same ids, so groups drop the copies,
+  old: They get the same IDs, so groups deduplicate them
   new: They take effect twice,
   package: cmd/cli
   test: TestARepairThatLeavesOrphansSaysThatItSucceeded
