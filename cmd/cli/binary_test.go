@@ -274,6 +274,9 @@ func sameForm(t *testing.T, all []*message.Message, keys event.Keys) {
 		like.ID, like.Version, like.Time = fmt.Sprint("a-", i+1), uint64(i+1), env.Time
 		like.CorrelationID = like.ID
 		wantHeaders, headers := like.Message().Metadata, maps.Clone(msg.Metadata)
+		if i < len(all)-1 { // the CLI has no Go type, so it must not declare optional fields
+			delete(wantHeaders, "seambus_optional")
+		}
 		plain, err := env.Decrypt(t.Context(), keys)
 		succeeds(t, err)
 		diff := cmp.Diff(wantHeaders, headers) + cmp.Diff(fmt.Sprintf(`{"order":"a","n":%d}`, i+1), string(plain.Data))

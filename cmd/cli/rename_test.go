@@ -41,7 +41,7 @@ func TestAGroupThatTheCommandHasRenamedAppliesNothingAgain(t *testing.T) {
 			code int
 			says string
 		}{
-			{renameMail, exitNoRow, "group letters has some"},
+			{renameMail, exitNoRow, "group letters has records"},
 			{"log remove --topic orders --group mail --discard", exitOK, "removed group mail"},
 			{"deadletter audit", exitOK, "test (old name: mail)"},
 			{"trace --key 41", exitOK, "letters"},
@@ -73,7 +73,7 @@ func TestRenameChangesNothingUnlessItIsSafe(t *testing.T) {
 		says             string
 	}{
 		"a group whose process has ended":   {transport: memory, says: "seambus_inbox  1"},
-		"a dry run":                         {flags: "--dry-run", says: "would get the name letters"},
+		"a dry run":                         {flags: "--dry-run", says: "would receive the name letters"},
 		"a live process":                    {given: []string{lives}, flags: "--force", code: exitFailed, says: "it is still consuming orders"},
 		"a live process in a dry run":       {given: []string{lives}, flags: "--dry-run", code: exitFailed, says: "seambus_inbox"},
 		"a member on the broker":            {given: []string{onBroker, member}, flags: "--force", code: exitFailed, says: "it is still consuming orders"},
