@@ -145,7 +145,11 @@ func TestANameThatOnlyTheBrokerKnowsExists(t *testing.T) {
 // The lines that a failed start shows are all that the file needs.
 func TestAStartShowsTheLinesThatCreateNeeds(t *testing.T) {
 	onEachBroker(t, func(t *testing.T, broker, text string) {
-		text = withQueues(broker, text, "orders/checkout", "checkout-deadlines/checkout", "prices/shop-watch")
+		text = withQueues(broker, text, "orders/checkout")
+		lines := regexp.MustCompile(`under its key (\w+):\n(.*)`)
+		if broker == "sqs" { // without SNS the lines name the queues, which create then makes
+			lines = regexp.MustCompile(`(queues): \{(\S+): \{}}`)
+		}
 		start := func(file string) error {
 			cfg, err := (&configFlags{file: file}).load(config.WithBusOptions(bus.WithOneMachine()))
 			succeeds(t, err)
@@ -180,14 +184,18 @@ func TestAStartShowsTheLinesThatCreateNeeds(t *testing.T) {
 		file := prepare()
 		await.Until(func() bool { // a start reports only the refusals that come within five seconds
 			err = start(file)
-			shown = regexp.MustCompile(`under its key (\w+):\n(.*)`).FindAllStringSubmatch(fmt.Sprint(err), -1)
+			shown = lines.FindAllStringSubmatch(fmt.Sprint(err), -1)
 			return len(shown) != 1
 		})
 		if len(shown) != 2 {
 			t.Fatalf("got %v, want a line for the deadlines and one for the watcher", err)
 		}
 		for _, line := range shown {
-			keys[line[1]] += line[2] + "\n"
+			if line[1] == "queues" {
+				text = withQueues(broker, text, line[2])
+			} else {
+				keys[line[1]] += line[2] + "\n"
+			}
 		}
 		succeeds(t, start(prepare()))
 	})

@@ -193,6 +193,13 @@ func deleteSubscription(w *world) {
 	client, topic := snsTopicOf(w)
 	all, err := client.ListSubscriptionsByTopic(w.t.Context(), &sns.ListSubscriptionsByTopicInput{TopicArn: topic})
 	must(w.t, err)
+	// Without a second subscription, the events would wait in the outbox once the producer notices.
+	other := w.prefix + "other.fifo"
+	_, err = sqs.NewFromConfig(awsConfig(w)).CreateQueue(w.t.Context(), &sqs.CreateQueueInput{QueueName: &other, Attributes: map[string]string{"FifoQueue": "true"}})
+	must(w.t, err)
+	endpoint := strings.NewReplacer(":sns:", ":sqs:", w.prefix+"readings.fifo", other).Replace(*topic)
+	_, err = client.Subscribe(w.t.Context(), &sns.SubscribeInput{TopicArn: topic, Protocol: new("sqs"), Endpoint: &endpoint})
+	must(w.t, err)
 	for _, one := range all.Subscriptions {
 		_, err = client.Unsubscribe(w.t.Context(), &sns.UnsubscribeInput{SubscriptionArn: one.SubscriptionArn})
 		must(w.t, err)
