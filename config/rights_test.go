@@ -28,7 +28,7 @@ func documentedRights(t *testing.T, d dialecttest.Database, parts ...string) (gr
 	t.Helper()
 	page, err := os.ReadFile("../docs/tables/rights.md")
 	noError(t, err)
-	_, table, _ := strings.Cut(string(page), "| part | permissions |")
+	_, table, _ := strings.Cut(string(page), "| Component | Privileges |")
 	table, _, _ = strings.Cut(table, "\n\n")
 	for _, row := range strings.Split(table, "\n")[2:] {
 		cells := strings.Split(row, "|")

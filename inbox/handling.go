@@ -152,7 +152,7 @@ func (h *handling) park() error {
 }
 
 var errUnpublished = errors.New("a Watermill router has handled the event, and may not have published the messages that its handler returned: " +
-	"stop the bus and run that router again, or see \"Messages that a router has left\" in docs/reference/watermill.md")
+	"stop the bus and run that router again, or see docs/reference/watermill.md#unpublished-router-messages")
 
 // refuseUnpublished keeps a bus from acknowledging a handled event whose returned messages are still
 // stored. Only the router knows their topic, and it would not get the event again.
