@@ -1,19 +1,19 @@
-# Prometheus alert rules for Seambus; runbook_url says what to do about each. `make alerts-check` has promtool read them.
+# Prometheus alert rules for Seambus. Each rule links to its runbook in runbook_url. `make alerts-check` validates them with promtool.
 groups:
   - name: seambus-failures
     interval: 5s # with a scrape_interval of 5s, a bad release fires within 30 seconds
     rules:
       - alert: SeambusGroupFailing
-        # It needs no "for": the series exists only after events have failed for 5 seconds.
+        # No "for" is needed: the series appears only after events have been failing for 5 seconds.
         expr: max by (service_name, topic, group, level, error) (seambus_group_failing_events{problem="failing"})
         labels:
           severity: "{{ $labels.level }}"
         annotations:
-          summary: "Group {{ $labels.group }} fails on {{ $value }} events of {{ $labels.topic }}{{ with $labels.error }}: {{ . }}{{ end }}"
-          description: "Since {{ with printf `seambus_group_failing_since_seconds{problem=\"failing\",topic=%q,group=%q}` $labels.topic $labels.group | query }}{{ . | first | value | humanizeTimestamp }}{{ end }}. seambus status lists the causes."
-          runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/on-call.md#a-group-fails"
+          summary: "Group {{ $labels.group }} is failing to handle {{ $value }} events on {{ $labels.topic }}{{ with $labels.error }}: {{ . }}{{ end }}"
+          description: "Since {{ with printf `seambus_group_failing_since_seconds{problem=\"failing\",topic=%q,group=%q}` $labels.topic $labels.group | query }}{{ . | first | value | humanizeTimestamp }}{{ end }}. Run seambus status to see the errors."
+          runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/on-call.md#a-group-is-failing"
       - alert: SeambusGroupGivesUp
-        # Permanent errors get no retry. This fires for three new dead letters in five minutes.
+        # Permanent errors are not retried, so this fires on three new dead letters within five minutes.
         expr: |
           max by (service_name, topic, group, error) (seambus_group_failing_events{problem="dead"}) >= 3
           unless on (service_name, topic, group) (
@@ -23,13 +23,13 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: "Group {{ $labels.group }} has given up {{ $value }} events of {{ $labels.topic }}{{ with $labels.error }}: {{ . }}{{ end }}"
-          description: "Since {{ with printf `seambus_group_failing_since_seconds{problem=\"dead\",topic=%q,group=%q}` $labels.topic $labels.group | query }}{{ . | first | value | humanizeTimestamp }}{{ end }}. See seambus deadletter list."
-          runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/on-call.md#a-group-fails"
+          summary: "Group {{ $labels.group }} has dead-lettered {{ $value }} events on {{ $labels.topic }}{{ with $labels.error }}: {{ . }}{{ end }}"
+          description: "Since {{ with printf `seambus_group_failing_since_seconds{problem=\"dead\",topic=%q,group=%q}` $labels.topic $labels.group | query }}{{ . | first | value | humanizeTimestamp }}{{ end }}. Run seambus deadletter list."
+          runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/on-call.md#a-group-is-failing"
   - name: seambus
     rules:
       - alert: SeambusGroupStopped
-        # A service to which you give the label scales_to_zero may have no process while no event waits.
+        # A service with the scales_to_zero label may be stopped as long as no events are waiting.
         expr: |
           max by (service_name, topic, group) (
             seambus_status_problem{problem=~"stopped|stalled"}
@@ -39,26 +39,26 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: "Group {{ $labels.group }} does not handle {{ $labels.topic }}"
-          description: "No process of the group runs, its handlers or a watcher hang, or its events wait without progress. See seambus status."
-          runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/stopped-consumer.md#a-group-handles-nothing"
+          summary: "Group {{ $labels.group }} has stopped consuming {{ $labels.topic }}"
+          description: "The group has no running process, its handlers or a watcher are hanging, or it is making no progress. Run seambus status."
+          runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/stopped-consumer.md#a-consumer-has-stopped"
       - alert: SeambusCallHangs
         expr: max by (topic, group) (seambus_status_problem{problem="hung"} or seambus_bus_overdue_calls > 0)
         labels:
           severity: warning
         annotations:
-          summary: "A handler or watcher of group {{ $labels.group }} does not return on {{ $labels.topic }}"
-          description: "seambus status names its process and its event."
-          runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/stopped-consumer.md#a-call-hangs"
+          summary: "A handler or watcher of group {{ $labels.group }} is hanging on {{ $labels.topic }}"
+          description: "Run seambus status to find the process and the event."
+          runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/stopped-consumer.md#a-handler-hangs"
       - alert: SeambusGroupLate
         expr: max by (service_name, topic, group) (seambus_status_problem{problem=~"behind|retrying|backlog",group!=""})
         for: 15m
         labels:
           severity: warning
         annotations:
-          summary: "Group {{ $labels.group }} is late with {{ $labels.topic }}"
-          description: "It is too slow, or events wait in the inbox. See seambus status and seambus waiting list."
-          runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/stopped-consumer.md#a-group-is-late"
+          summary: "Group {{ $labels.group }} has high consumer lag on {{ $labels.topic }}"
+          description: "The group cannot keep up, or events are waiting in the inbox. Run seambus status and seambus waiting list."
+          runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/stopped-consumer.md#high-consumer-lag"
       - alert: SeambusUnreachable
         expr: max by (service_name) (seambus_status_problem{problem="unreachable"})
         for: 2m
@@ -66,34 +66,34 @@ groups:
           severity: critical
         annotations:
           summary: "The broker or a database of {{ $labels.service_name }} cannot be read"
-          description: "Meanwhile no alert says whether its groups run. seambus status has the error."
-          runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/on-call.md#something-cannot-be-seen"
+          description: "Until this is fixed, alerts cannot detect whether its groups are running. Run seambus status to see the error."
+          runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/on-call.md#the-status-is-unknown"
       - alert: SeambusStatusUnknown
         expr: max(seambus_status_problem{problem="unknown"}) or absent(seambus_status_level)
         for: 15m
         labels:
           severity: warning
         annotations:
-          summary: "It is unknown whether all groups work"
-          description: "Run seambus metrics with the --config of each service. seambus status says what is unknown."
-          runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/on-call.md#something-cannot-be-seen"
+          summary: "The status of some consumer groups is unknown"
+          description: "Make sure that seambus metrics is running with the --config of every service. Run seambus status to see what is unknown."
+          runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/on-call.md#the-status-is-unknown"
       - alert: SeambusOutboxStalled
         expr: seambus_outbox_oldest_unpublished_seconds > 60 unless on (service_name, outbox) seambus_status_problem{problem="backlog"}
         for: 5m
         labels:
           severity: critical
         annotations:
-          summary: "Outbox {{ $labels.outbox }}: the oldest event has waited for {{ $value | humanizeDuration }}"
-          description: "The relay is down or cannot reach the broker, or a key waits behind a failed row. See seambus outbox status."
-          runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/stopped-consumer.md#the-outbox-does-not-empty"
+          summary: "Outbox {{ $labels.outbox }}: the oldest unpublished event has been waiting for {{ $value | humanizeDuration }}"
+          description: "The relay is down or cannot reach the broker, or a failed row is blocking its key. Run seambus outbox status."
+          runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/stopped-consumer.md#the-outbox-is-not-draining"
       - alert: SeambusScheduleOverdue
         expr: max by (service_name, outbox) (seambus_status_problem{problem="overdue"})
         for: 2m
         labels:
           severity: critical
         annotations:
-          summary: "A schedule of {{ $labels.service_name }} has not recorded its event"
-          description: "No process with the schedule runs, or it cannot record. seambus status names the schedule."
+          summary: "A schedule of {{ $labels.service_name }} is overdue"
+          description: "The schedule's service is not running, or it cannot record the event. Run seambus status to find the schedule."
           runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/stopped-consumer.md#a-schedule-is-overdue"
       - alert: SeambusOutboxUnseen
         expr: absent(seambus_outbox_reader_up)
@@ -101,9 +101,9 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "Nothing watches the outboxes"
-          description: "seambus metrics does not run, or Prometheus does not scrape it. Meanwhile no alert says whether events are published."
-          runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/on-call.md#something-cannot-be-seen"
+          summary: "The outboxes are not being monitored"
+          description: "seambus metrics is not running, or Prometheus is not scraping it. Until this is fixed, alerts cannot detect unpublished events."
+          runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/on-call.md#the-status-is-unknown"
       - alert: SeambusOutboxFailed
         expr: seambus_outbox_failed > 0
         for: 1m
@@ -111,7 +111,7 @@ groups:
           severity: warning
         annotations:
           summary: "Outbox {{ $labels.outbox }}: {{ $value }} events cannot be published"
-          description: "Retry or discard them: seambus outbox list --state failed."
+          description: "Run seambus outbox list --state failed, then retry or discard them."
           runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/stopped-consumer.md#events-that-cannot-be-published"
       - alert: SeambusOutboxLate
         expr: max by (service_name, outbox) (seambus_status_problem{problem="backlog",outbox!=""})
@@ -120,17 +120,17 @@ groups:
           severity: warning
         annotations:
           summary: "Outbox {{ $labels.outbox }}: a key has had a backlog for an hour"
-          description: "Nothing has failed, and other keys go on. The key gets more events than the broker takes one after the other."
-          runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/stopped-consumer.md#the-outbox-does-not-empty"
+          description: "Nothing has failed, and other keys are still being published. This key receives events faster than they can be published one at a time."
+          runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/stopped-consumer.md#the-outbox-is-not-draining"
       - alert: SeambusOutboxKeysHeld
         expr: seambus_outbox_held > 0
         for: 15m
         labels:
           severity: warning
         annotations:
-          summary: "Outbox {{ $labels.outbox }}: {{ $value }} events wait behind an earlier one of their key"
-          description: "The first event of the key fails. Its error is in seambus outbox list --state held."
-          runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/stopped-consumer.md#the-outbox-does-not-empty"
+          summary: "Outbox {{ $labels.outbox }}: {{ $value }} events are waiting for a retry or blocked by an earlier event"
+          description: "The first event of a key cannot be published. Run seambus outbox list --state held to see the error."
+          runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/stopped-consumer.md#the-outbox-is-not-draining"
       - alert: SeambusOutboxReaderDown
         expr: seambus_outbox_reader_up == 0
         for: 2m
@@ -138,8 +138,8 @@ groups:
           severity: critical
         annotations:
           summary: "Outbox {{ $labels.outbox }} cannot be read"
-          description: "The database does not answer, or its tables do not fit this release. Meanwhile no alert says whether events are published. See the log of seambus metrics."
-          runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/on-call.md#something-cannot-be-seen"
+          description: "The database is not responding, or its schema does not match this release. Until this is fixed, alerts cannot detect unpublished events. Check the log of seambus metrics."
+          runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/on-call.md#the-status-is-unknown"
       - alert: SeambusInboxReaderDown
         expr: seambus_inbox_reader_up == 0
         for: 2m
@@ -147,25 +147,25 @@ groups:
           severity: critical
         annotations:
           summary: "The inbox cannot be read"
-          description: "The database does not answer, or its tables do not fit this release. Meanwhile no alert fires for dead letters. See the log of seambus metrics."
-          runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/on-call.md#something-cannot-be-seen"
+          description: "The database is not responding, or its schema does not match this release. Until this is fixed, alerts cannot detect dead letters. Check the log of seambus metrics."
+          runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/on-call.md#the-status-is-unknown"
       - alert: SeambusLogReaderDown
         expr: seambus_log_reader_up == 0
         for: 2m
         labels:
           severity: warning
         annotations:
-          summary: "The tables of the transport sql cannot be read"
-          description: "The database does not answer, or the tables are missing. See the log of seambus metrics."
-          runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/on-call.md#something-cannot-be-seen"
+          summary: "The tables of the sql transport cannot be read"
+          description: "The database is not responding, or the tables are missing. Check the log of seambus metrics."
+          runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/on-call.md#the-status-is-unknown"
       - alert: SeambusLogGroupAbandoned
         expr: seambus_log_group_idle_seconds > 86400
         for: 15m
         labels:
           severity: warning
         annotations:
-          summary: "Group {{ $labels.group }} of {{ $labels.topic }} has had no member for {{ $value | humanizeDuration }}"
-          description: "The table keeps the topic's events for this group and grows. Run the group again, or remove it: seambus log remove."
+          summary: "Group {{ $labels.group }} on {{ $labels.topic }} has had no members for {{ $value | humanizeDuration }}"
+          description: "The sql transport retains the topic's events for this group, so its table keeps growing. Restart the group, or remove it with seambus log remove."
           runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/groups.md#retire-a-group"
       - alert: SeambusDeadLetters
         expr: sum by (group) (seambus_inbox_dead_letters) > 0
@@ -173,24 +173,24 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "Group {{ $labels.group }}: {{ $value }} events could not be handled"
-          description: "{{ with printf `max(seambus_inbox_held_events{group=%q})` $labels.group | query }}{{ . | first | value }} later events wait behind dead letters or retries. {{ end }}See seambus deadletter list, then redrive or discard them."
+          summary: "Group {{ $labels.group }} has {{ $value }} dead letters"
+          description: "{{ with printf `max(seambus_inbox_held_events{group=%q})` $labels.group | query }}{{ . | first | value }} later events are blocked by dead letters or retries. {{ end }}Run seambus deadletter list, then redrive or discard them."
           runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/dead-letters.md#dead-letters"
       - alert: SeambusContractBreaks
         expr: seambus_inbox_contract_breaks > 0
         labels:
           severity: critical
         annotations:
-          summary: "Group {{ $labels.group }}: {{ $value }} events break their contract"
-          description: "A producer sends what the contract does not allow, or the consumer has an old contract. See seambus deadletter list --class contract."
+          summary: "Group {{ $labels.group }}: {{ $value }} events violate their contract"
+          description: "A producer is sending events that the contract does not allow, or the consumer's contract is outdated. Run seambus deadletter list --class contract."
           runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/dead-letters.md#dead-letters"
       - alert: SeambusDeadLetterTopic
         expr: sum by (topic, group, class) (increase(seambus_bus_dead_letters_total[10m])) > 0
         labels:
           severity: warning
         annotations:
-          summary: "Group {{ $labels.group }} gives up events of {{ $labels.topic }}: {{ $labels.class }}"
-          description: "See seambus deadletter list. Without an inbox the events are on the dead-letter topic, and no other alert fires."
+          summary: "Group {{ $labels.group }} is dead-lettering events on {{ $labels.topic }}: {{ $labels.class }}"
+          description: "Run seambus deadletter list. If the group has no inbox, the events are on its dead-letter topic, and this is the only alert."
           runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/dead-letters.md#dead-letters"
       - alert: SeambusGroupStandsStill
         # Ignored events are not counted, but they reduce the lag. Parking an event for a retry reduces it too.
@@ -205,9 +205,9 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "Group {{ $labels.group }} handles no events of {{ $labels.topic }}, and {{ $value }} events wait"
-          description: "Its handlers fail or do not return, it is paused, or the broker sends it nothing. See /readyz and the log of its processes."
-          runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/stopped-consumer.md#a-group-handles-nothing"
+          summary: "Group {{ $labels.group }} is making no progress on {{ $labels.topic }}, with a lag of {{ $value }} events"
+          description: "Its handlers are failing or hanging, it is paused, or the broker is not delivering to it. Check /readyz and the logs of its processes."
+          runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/stopped-consumer.md#a-consumer-has-stopped"
       - alert: SeambusGroupOnlyParks
         # Parked events leave the broker, so the lag may be 0.
         expr: |
@@ -217,33 +217,33 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "Group {{ $labels.group }} moves events of {{ $labels.topic }} to the inbox, and handles none"
-          description: "They wait for retries, a dead letter, a backfill or a repair. See seambus status."
-          runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/stopped-consumer.md#a-group-handles-nothing"
+          summary: "Group {{ $labels.group }} is moving events on {{ $labels.topic }} to the inbox without handling any"
+          description: "The events are waiting for a retry, or are blocked by a dead letter, a backfill or a repair. Run seambus status."
+          runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/stopped-consumer.md#a-consumer-has-stopped"
       - alert: SeambusTransportStalled
         expr: max by (topic, group) (seambus_bus_incident{kind="stall"}) > 0
         for: 1m
         labels:
           severity: warning
         annotations:
-          summary: "Events of {{ $labels.topic }} do not flow"
-          description: "Calls to the broker fail or hang. The log has the cause."
+          summary: "The transport is stalled on {{ $labels.topic }}"
+          description: "Calls to the broker are failing or hanging. Check the service's log for the cause."
           runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/stopped-consumer.md#the-broker-is-down"
       - alert: SeambusEventsLost
         expr: max by (topic, group) (seambus_bus_incident{kind="loss"}) > 0
         labels:
           severity: critical
         annotations:
-          summary: "The broker has lost or deleted events of {{ $labels.topic }}"
-          description: "The log says which. Deliver them while the outbox has them: seambus verify --repair."
-          runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/restore.md#did-everything-arrive"
+          summary: "The broker has lost or deleted events on {{ $labels.topic }}"
+          description: "Check the service's log for details. Recover the events with seambus verify --repair while they are still in the outbox."
+          runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/restore.md#check-for-lost-events"
       - alert: SeambusEventsOutOfOrder
         expr: max by (topic, group) (seambus_bus_incident{kind="disorder"}) > 0
         labels:
           severity: warning
         annotations:
-          summary: "Events of {{ $labels.topic }} may be out of order"
-          description: "The log has the cause. See seambus deadletter list --stale."
+          summary: "Events on {{ $labels.topic }} may be out of order"
+          description: "Check the service's log for the cause, and run seambus deadletter list --stale."
           runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/dead-letters.md#stale-events"
       - alert: SeambusHandlerOutage
         expr: max by (topic, group) (seambus_bus_outage) > 0
@@ -251,9 +251,9 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "All handlers of group {{ $labels.group }} fail on {{ $labels.topic }}"
-          description: "Its events wait, and continue when the cause is gone. After outage_wait they become dead letters. The log has the error."
-          runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/stopped-consumer.md#a-called-system-is-down"
+          summary: "The circuit breaker of group {{ $labels.group }} is open on {{ $labels.topic }}"
+          description: "All handler calls are failing. Events wait until the cause is fixed, but are dead-lettered after outage_wait. Check the service's log for the error."
+          runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/stopped-consumer.md#a-dependency-is-down"
       - alert: SeambusSubscriptionPaused
         expr: max by (topic, group) (seambus_bus_paused or seambus_status_problem{problem="paused"}) > 0
         for: 1h
@@ -261,7 +261,7 @@ groups:
           severity: warning
         annotations:
           summary: "Group {{ $labels.group }} has been paused on {{ $labels.topic }} for an hour"
-          description: "Its events wait at the broker, which deletes them after its retention. See seambus inbox pauses, then resume: seambus inbox resume."
+          description: "Its events are waiting on the broker, which deletes them when its retention expires. Run seambus inbox pauses, then seambus inbox resume."
           runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/stopped-consumer.md#pause-a-subscription"
       - alert: SeambusInboxKeysHeld
         expr: seambus_inbox_held_keys > 0
@@ -269,8 +269,8 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "Group {{ $labels.group }}: {{ $value }} keys wait behind a dead letter, a long delay or a backfill"
-          description: "See seambus deadletter list --all, then redrive or discard the dead letter."
+          summary: "Group {{ $labels.group }}: {{ $value }} keys are blocked by a dead letter, a long delay or a backfill"
+          description: "Run seambus deadletter list --all, then redrive or discard the dead letter."
           runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/dead-letters.md#dead-letters"
       - alert: SeambusEventsMissing
         expr: max by (topic, group) (seambus_verify_missing_events) > 0
@@ -278,17 +278,17 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: "Group {{ $labels.group }} lacks {{ $value }} events of {{ $labels.topic }}"
+          summary: "Group {{ $labels.group }} is missing {{ $value }} events on {{ $labels.topic }}"
           description: "Run seambus verify, and repair before the outbox deletes the events."
-          runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/restore.md#did-everything-arrive"
+          runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/restore.md#check-for-lost-events"
       - alert: SeambusProducerLostEvents
         expr: max by (topic, group) (seambus_verify_orphan_events) > 0
         for: 1m
         labels:
           severity: critical
         annotations:
-          summary: "Group {{ $labels.group }} has handled {{ $value }} events of {{ $labels.topic }} that their producer has lost"
-          description: "seambus verify lists their keys."
+          summary: "Group {{ $labels.group }} has handled {{ $value }} events on {{ $labels.topic }} that their producer has lost"
+          description: "Run seambus verify to list their keys."
           runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/restore.md#a-producers-database-was-restored"
       - alert: SeambusNotVerified
         expr: seambus_verify_unknown == 1
@@ -296,17 +296,17 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "It is unknown whether all events have arrived"
-          description: "seambus verify says what cannot be checked."
-          runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/restore.md#did-everything-arrive"
+          summary: "Could not verify that all events have arrived"
+          description: "Run seambus verify to see what could not be checked."
+          runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/restore.md#check-for-lost-events"
       - alert: SeambusParkedTooLong
         expr: seambus_inbox_oldest_parked_seconds > 86400
         for: 15m
         labels:
           severity: warning
         annotations:
-          summary: "Group {{ $labels.group }}: an event has waited in the inbox for {{ $value | humanizeDuration }}"
-          description: "See seambus deadletter list, then redrive or discard the dead letter."
+          summary: "Group {{ $labels.group }}: an event has been waiting in the inbox for {{ $value | humanizeDuration }}"
+          description: "Run seambus deadletter list, then redrive or discard the dead letter."
           runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/dead-letters.md#dead-letters"
       - alert: SeambusStaleEvents
         expr: max by (group) (seambus_inbox_stale_events) > 0
@@ -314,6 +314,6 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "Group {{ $labels.group }}: {{ $value }} events came after a later version of their key, and were not handled"
-          description: "See seambus deadletter list --stale, then redrive or discard them."
+          summary: "Group {{ $labels.group }}: {{ $value }} stale events arrived after a higher version and were not handled"
+          description: "Run seambus deadletter list --stale, then redrive or discard them."
           runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/dead-letters.md#stale-events"

@@ -22,22 +22,22 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, service_name: shop, topic: orders, group: mail}
             exp_annotations:
-              summary: "Group mail does not handle orders"
-              description: "No process of the group runs, its handlers or a watcher hang, or its events wait without progress. See seambus status."
-              runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/stopped-consumer.md#a-group-handles-nothing"
+              summary: "Group mail has stopped consuming orders"
+              description: "The group has no running process, its handlers or a watcher are hanging, or it is making no progress. Run seambus status."
+              runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/stopped-consumer.md#a-consumer-has-stopped"
       - eval_time: 5m
         alertname: SeambusGroupStopped
         exp_alerts:
           - exp_labels: {severity: critical, service_name: shop, topic: orders, group: mail}
             exp_annotations:
-              summary: "Group mail does not handle orders"
-              description: "No process of the group runs, its handlers or a watcher hang, or its events wait without progress. See seambus status."
-              runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/stopped-consumer.md#a-group-handles-nothing"
+              summary: "Group mail has stopped consuming orders"
+              description: "The group has no running process, its handlers or a watcher are hanging, or it is making no progress. Run seambus status."
+              runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/stopped-consumer.md#a-consumer-has-stopped"
           - exp_labels: {severity: critical, service_name: shop, topic: orders, group: audit}
             exp_annotations:
-              summary: "Group audit does not handle orders"
-              description: "No process of the group runs, its handlers or a watcher hang, or its events wait without progress. See seambus status."
-              runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/stopped-consumer.md#a-group-handles-nothing"
+              summary: "Group audit has stopped consuming orders"
+              description: "The group has no running process, its handlers or a watcher are hanging, or it is making no progress. Run seambus status."
+              runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/stopped-consumer.md#a-consumer-has-stopped"
       - eval_time: 14m
         alertname: SeambusGroupLate
         exp_alerts: []
@@ -46,17 +46,17 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, service_name: shop, topic: orders, group: search}
             exp_annotations:
-              summary: "Group search is late with orders"
-              description: "It is too slow, or events wait in the inbox. See seambus status and seambus waiting list."
-              runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/stopped-consumer.md#a-group-is-late"
+              summary: "Group search has high consumer lag on orders"
+              description: "The group cannot keep up, or events are waiting in the inbox. Run seambus status and seambus waiting list."
+              runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/stopped-consumer.md#high-consumer-lag"
       - eval_time: 2m
         alertname: SeambusUnreachable
         exp_alerts:
           - exp_labels: {severity: critical, service_name: shop}
             exp_annotations:
               summary: "The broker or a database of shop cannot be read"
-              description: "Meanwhile no alert says whether its groups run. seambus status has the error."
-              runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/on-call.md#something-cannot-be-seen"
+              description: "Until this is fixed, alerts cannot detect whether its groups are running. Run seambus status to see the error."
+              runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/on-call.md#the-status-is-unknown"
       - eval_time: 20m
         alertname: SeambusStatusUnknown
         exp_alerts: []
@@ -74,17 +74,17 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, service_name: shop, topic: orders, group: billing}
             exp_annotations:
-              summary: "Group billing is late with orders"
-              description: "It is too slow, or events wait in the inbox. See seambus status and seambus waiting list."
-              runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/stopped-consumer.md#a-group-is-late"
+              summary: "Group billing has high consumer lag on orders"
+              description: "The group cannot keep up, or events are waiting in the inbox. Run seambus status and seambus waiting list."
+              runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/stopped-consumer.md#high-consumer-lag"
       - eval_time: 15m
         alertname: SeambusStatusUnknown
         exp_alerts:
           - exp_labels: {severity: warning}
             exp_annotations:
-              summary: "It is unknown whether all groups work"
-              description: "Run seambus metrics with the --config of each service. seambus status says what is unknown."
-              runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/on-call.md#something-cannot-be-seen"
+              summary: "The status of some consumer groups is unknown"
+              description: "Make sure that seambus metrics is running with the --config of every service. Run seambus status to see what is unknown."
+              runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/on-call.md#the-status-is-unknown"
   - interval: 1m
     input_series: # mail only retries, and nothing reports a status
       - series: seambus_bus_lag{topic="orders",group="mail"}
@@ -97,17 +97,17 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, topic: orders, group: mail}
             exp_annotations:
-              summary: "Group mail handles no events of orders, and 5 events wait"
-              description: "Its handlers fail or do not return, it is paused, or the broker sends it nothing. See /readyz and the log of its processes."
-              runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/stopped-consumer.md#a-group-handles-nothing"
+              summary: "Group mail is making no progress on orders, with a lag of 5 events"
+              description: "Its handlers are failing or hanging, it is paused, or the broker is not delivering to it. Check /readyz and the logs of its processes."
+              runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/stopped-consumer.md#a-consumer-has-stopped"
       - eval_time: 15m
         alertname: SeambusStatusUnknown
         exp_alerts:
           - exp_labels: {severity: warning}
             exp_annotations:
-              summary: "It is unknown whether all groups work"
-              description: "Run seambus metrics with the --config of each service. seambus status says what is unknown."
-              runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/on-call.md#something-cannot-be-seen"
+              summary: "The status of some consumer groups is unknown"
+              description: "Make sure that seambus metrics is running with the --config of every service. Run seambus status to see what is unknown."
+              runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/on-call.md#the-status-is-unknown"
   - interval: 1m
     input_series:
       - series: 'seambus_verify_missing_events{topic="orders",group="billing"}'
@@ -124,25 +124,25 @@ tests:
         exp_alerts:
           - exp_labels: { severity: critical, topic: orders, group: billing }
             exp_annotations:
-              summary: "Group billing lacks 205 events of orders"
+              summary: "Group billing is missing 205 events on orders"
               description: "Run seambus verify, and repair before the outbox deletes the events."
-              runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/restore.md#did-everything-arrive"
+              runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/restore.md#check-for-lost-events"
       - eval_time: 2m
         alertname: SeambusProducerLostEvents
         exp_alerts:
           - exp_labels: { severity: critical, topic: orders, group: billing }
             exp_annotations:
-              summary: "Group billing has handled 2 events of orders that their producer has lost"
-              description: "seambus verify lists their keys."
+              summary: "Group billing has handled 2 events on orders that their producer has lost"
+              description: "Run seambus verify to list their keys."
               runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/restore.md#a-producers-database-was-restored"
       - eval_time: 62m
         alertname: SeambusNotVerified
         exp_alerts:
           - exp_labels: { severity: warning }
             exp_annotations:
-              summary: "It is unknown whether all events have arrived"
-              description: "seambus verify says what cannot be checked."
-              runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/restore.md#did-everything-arrive"
+              summary: "Could not verify that all events have arrived"
+              description: "Run seambus verify to see what could not be checked."
+              runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/restore.md#check-for-lost-events"
   - interval: 1m
     input_series:
       - series: seambus_outbox_oldest_unpublished_seconds{outbox="seambus"}
@@ -165,9 +165,9 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, outbox: seambus}
             exp_annotations:
-              summary: "Outbox seambus: the oldest event has waited for 6m 1s"
-              description: "The relay is down or cannot reach the broker, or a key waits behind a failed row. See seambus outbox status."
-              runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/stopped-consumer.md#the-outbox-does-not-empty"
+              summary: "Outbox seambus: the oldest unpublished event has been waiting for 6m 1s"
+              description: "The relay is down or cannot reach the broker, or a failed row is blocking its key. Run seambus outbox status."
+              runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/stopped-consumer.md#the-outbox-is-not-draining"
       - eval_time: 11m
         alertname: SeambusOutboxFailed
         exp_alerts: []
@@ -183,8 +183,8 @@ tests:
           - exp_labels: {severity: warning, service_name: shop, outbox: imports}
             exp_annotations:
               summary: "Outbox imports: a key has had a backlog for an hour"
-              description: "Nothing has failed, and other keys go on. The key gets more events than the broker takes one after the other."
-              runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/stopped-consumer.md#the-outbox-does-not-empty"
+              description: "Nothing has failed, and other keys are still being published. This key receives events faster than they can be published one at a time."
+              runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/stopped-consumer.md#the-outbox-is-not-draining"
   - interval: 1m
     input_series: []
     alert_rule_test:
@@ -193,9 +193,9 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning}
             exp_annotations:
-              summary: "Nothing watches the outboxes"
-              description: "seambus metrics does not run, or Prometheus does not scrape it. Meanwhile no alert says whether events are published."
-              runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/on-call.md#something-cannot-be-seen"
+              summary: "The outboxes are not being monitored"
+              description: "seambus metrics is not running, or Prometheus is not scraping it. Until this is fixed, alerts cannot detect unpublished events."
+              runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/on-call.md#the-status-is-unknown"
   - interval: 1m
     input_series:
       - series: seambus_outbox_reader_up{outbox="seambus"}
@@ -226,8 +226,8 @@ tests:
           - exp_labels: {severity: critical, outbox: seambus}
             exp_annotations:
               summary: "Outbox seambus cannot be read"
-              description: "The database does not answer, or its tables do not fit this release. Meanwhile no alert says whether events are published. See the log of seambus metrics."
-              runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/on-call.md#something-cannot-be-seen"
+              description: "The database is not responding, or its schema does not match this release. Until this is fixed, alerts cannot detect unpublished events. Check the log of seambus metrics."
+              runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/on-call.md#the-status-is-unknown"
       - eval_time: 8m
         alertname: SeambusInboxReaderDown
         exp_alerts: []
@@ -239,40 +239,40 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, group: mail}
             exp_annotations:
-              summary: "Group mail: 3 events could not be handled"
-              description: "12 later events wait behind dead letters or retries. See seambus deadletter list, then redrive or discard them."
+              summary: "Group mail has 3 dead letters"
+              description: "12 later events are blocked by dead letters or retries. Run seambus deadletter list, then redrive or discard them."
               runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/dead-letters.md#dead-letters"
       - eval_time: 8m
         alertname: SeambusContractBreaks
         exp_alerts:
           - exp_labels: {severity: critical, group: mail}
             exp_annotations:
-              summary: "Group mail: 1 events break their contract"
-              description: "A producer sends what the contract does not allow, or the consumer has an old contract. See seambus deadletter list --class contract."
+              summary: "Group mail: 1 events violate their contract"
+              description: "A producer is sending events that the contract does not allow, or the consumer's contract is outdated. Run seambus deadletter list --class contract."
               runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/dead-letters.md#dead-letters"
       - eval_time: 8m
         alertname: SeambusDeadLetterTopic
         exp_alerts:
           - exp_labels: {severity: warning, group: mail, topic: orders, class: contract}
             exp_annotations:
-              summary: "Group mail gives up events of orders: contract"
-              description: "See seambus deadletter list. Without an inbox the events are on the dead-letter topic, and no other alert fires."
+              summary: "Group mail is dead-lettering events on orders: contract"
+              description: "Run seambus deadletter list. If the group has no inbox, the events are on its dead-letter topic, and this is the only alert."
               runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/dead-letters.md#dead-letters"
       - eval_time: 15m
         alertname: SeambusInboxKeysHeld
         exp_alerts:
           - exp_labels: {severity: warning, group: mail}
             exp_annotations:
-              summary: "Group mail: 3 keys wait behind a dead letter, a long delay or a backfill"
-              description: "See seambus deadletter list --all, then redrive or discard the dead letter."
+              summary: "Group mail: 3 keys are blocked by a dead letter, a long delay or a backfill"
+              description: "Run seambus deadletter list --all, then redrive or discard the dead letter."
               runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/dead-letters.md#dead-letters"
       - eval_time: 15m
         alertname: SeambusParkedTooLong
         exp_alerts:
           - exp_labels: {severity: warning, group: mail}
             exp_annotations:
-              summary: "Group mail: an event has waited in the inbox for 1d 0h 15m 1s"
-              description: "See seambus deadletter list, then redrive or discard the dead letter."
+              summary: "Group mail: an event has been waiting in the inbox for 1d 0h 15m 1s"
+              description: "Run seambus deadletter list, then redrive or discard the dead letter."
               runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/dead-letters.md#dead-letters"
   - interval: 1m
     input_series: # mail was removed from the program, billing runs
@@ -289,8 +289,8 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, topic: orders, group: mail}
             exp_annotations:
-              summary: "Group mail of orders has had no member for 1d 0h 19m 0s"
-              description: "The table keeps the topic's events for this group and grows. Run the group again, or remove it: seambus log remove."
+              summary: "Group mail on orders has had no members for 1d 0h 19m 0s"
+              description: "The sql transport retains the topic's events for this group, so its table keeps growing. Restart the group, or remove it with seambus log remove."
               runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/groups.md#retire-a-group"
   - interval: 1m
     input_series: # mail stands still from minute 20 on, billing is behind and works
@@ -313,9 +313,9 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, topic: orders, group: mail}
             exp_annotations:
-              summary: "Group mail handles no events of orders, and 5 events wait"
-              description: "Its handlers fail or do not return, it is paused, or the broker sends it nothing. See /readyz and the log of its processes."
-              runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/stopped-consumer.md#a-group-handles-nothing"
+              summary: "Group mail is making no progress on orders, with a lag of 5 events"
+              description: "Its handlers are failing or hanging, it is paused, or the broker is not delivering to it. Check /readyz and the logs of its processes."
+              runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/stopped-consumer.md#a-consumer-has-stopped"
   - interval: 1m
     input_series: # audit ignores nearly all that comes, which is not counted, and keeps up
       - series: seambus_bus_lag{topic="orders",group="audit",instance="a"}
@@ -336,8 +336,8 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, group: mail }
             exp_annotations:
-              summary: "Group mail: 22 events came after a later version of their key, and were not handled"
-              description: "See seambus deadletter list --stale, then redrive or discard them."
+              summary: "Group mail: 22 stale events arrived after a higher version and were not handled"
+              description: "Run seambus deadletter list --stale, then redrive or discard them."
               runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/dead-letters.md#stale-events"
   - interval: 1m
     input_series: # a pause that was forgotten
@@ -355,7 +355,7 @@ tests:
           - exp_labels: {severity: warning, topic: orders, group: mail}
             exp_annotations:
               summary: "Group mail has been paused on orders for an hour"
-              description: "Its events wait at the broker, which deletes them after its retention. See seambus inbox pauses, then resume: seambus inbox resume."
+              description: "Its events are waiting on the broker, which deletes them when its retention expires. Run seambus inbox pauses, then seambus inbox resume."
               runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/stopped-consumer.md#pause-a-subscription"
   - interval: 1m
     input_series: # a long outage and a short one
@@ -369,9 +369,9 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, topic: orders, group: mail }
             exp_annotations:
-              summary: "All handlers of group mail fail on orders"
-              description: "Its events wait, and continue when the cause is gone. After outage_wait they become dead letters. The log has the error."
-              runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/stopped-consumer.md#a-called-system-is-down"
+              summary: "The circuit breaker of group mail is open on orders"
+              description: "All handler calls are failing. Events wait until the cause is fixed, but are dead-lettered after outage_wait. Check the service's log for the error."
+              runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/stopped-consumer.md#a-dependency-is-down"
   - interval: 1m
     input_series: # one incident of each kind
       - series: seambus_bus_incident{topic="orders",group="stall",kind="stall"}
@@ -386,24 +386,24 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, topic: orders, group: stall }
             exp_annotations:
-              summary: "Events of orders do not flow"
-              description: "Calls to the broker fail or hang. The log has the cause."
+              summary: "The transport is stalled on orders"
+              description: "Calls to the broker are failing or hanging. Check the service's log for the cause."
               runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/stopped-consumer.md#the-broker-is-down"
       - eval_time: 2m
         alertname: SeambusEventsLost
         exp_alerts:
           - exp_labels: { severity: critical, topic: orders, group: loss }
             exp_annotations:
-              summary: "The broker has lost or deleted events of orders"
-              description: "The log says which. Deliver them while the outbox has them: seambus verify --repair."
-              runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/restore.md#did-everything-arrive"
+              summary: "The broker has lost or deleted events on orders"
+              description: "Check the service's log for details. Recover the events with seambus verify --repair while they are still in the outbox."
+              runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/restore.md#check-for-lost-events"
       - eval_time: 2m
         alertname: SeambusEventsOutOfOrder
         exp_alerts:
           - exp_labels: { severity: warning, topic: orders, group: disorder }
             exp_annotations:
-              summary: "Events of orders may be out of order"
-              description: "The log has the cause. See seambus deadletter list --stale."
+              summary: "Events on orders may be out of order"
+              description: "Check the service's log for the cause, and run seambus deadletter list --stale."
               runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/dead-letters.md#stale-events"
   - interval: 1m
     input_series: # mail parks all that comes, billing also handles events, and audit has delayed one
@@ -423,17 +423,17 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, topic: orders, group: mail}
             exp_annotations:
-              summary: "Group mail moves events of orders to the inbox, and handles none"
-              description: "They wait for retries, a dead letter, a backfill or a repair. See seambus status."
-              runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/stopped-consumer.md#a-group-handles-nothing"
+              summary: "Group mail is moving events on orders to the inbox without handling any"
+              description: "The events are waiting for a retry, or are blocked by a dead letter, a backfill or a repair. Run seambus status."
+              runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/stopped-consumer.md#a-consumer-has-stopped"
       - eval_time: 25m
         alertname: SeambusGroupStandsStill
         exp_alerts:
           - exp_labels: {severity: warning, topic: orders, group: mail}
             exp_annotations:
-              summary: "Group mail handles no events of orders, and 5 events wait"
-              description: "Its handlers fail or do not return, it is paused, or the broker sends it nothing. See /readyz and the log of its processes."
-              runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/stopped-consumer.md#a-group-handles-nothing"
+              summary: "Group mail is making no progress on orders, with a lag of 5 events"
+              description: "Its handlers are failing or hanging, it is paused, or the broker is not delivering to it. Check /readyz and the logs of its processes."
+              runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/stopped-consumer.md#a-consumer-has-stopped"
   - interval: 1m
     input_series:
       - series: seambus_status_problem{service_name="shop",outbox="default",problem="overdue"}
@@ -444,8 +444,8 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, service_name: shop, outbox: default}
             exp_annotations:
-              summary: "A schedule of shop has not recorded its event"
-              description: "No process with the schedule runs, or it cannot record. seambus status names the schedule."
+              summary: "A schedule of shop is overdue"
+              description: "The schedule's service is not running, or it cannot record the event. Run seambus status to find the schedule."
               runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/stopped-consumer.md#a-schedule-is-overdue"
   - interval: 1m
     input_series: # at minute 6 a release makes mail fail and audit give up; stock has old dead letters
@@ -465,9 +465,9 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, level: critical, service_name: shop, topic: orders, group: mail, error: no template}
             exp_annotations:
-              summary: "Group mail fails on 78 events of orders: no template"
-              description: "Since 1970-01-01 00:05:50 +0000 UTC. seambus status lists the causes."
-              runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/on-call.md#a-group-fails"
+              summary: "Group mail is failing to handle 78 events on orders: no template"
+              description: "Since 1970-01-01 00:05:50 +0000 UTC. Run seambus status to see the errors."
+              runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/on-call.md#a-group-is-failing"
       - eval_time: 7m
         alertname: SeambusGroupFailing
       - eval_time: 6m
@@ -475,9 +475,9 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, service_name: shop, topic: orders, group: audit, error: no account}
             exp_annotations:
-              summary: "Group audit has given up 5 events of orders: no account"
-              description: "Since 1970-01-01 00:05:55 +0000 UTC. See seambus deadletter list."
-              runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/on-call.md#a-group-fails"
+              summary: "Group audit has dead-lettered 5 events on orders: no account"
+              description: "Since 1970-01-01 00:05:55 +0000 UTC. Run seambus deadletter list."
+              runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/on-call.md#a-group-is-failing"
       - eval_time: 12m
         alertname: SeambusGroupGivesUp
   - interval: 1m
@@ -497,14 +497,14 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, topic: orders, group: mail}
             exp_annotations:
-              summary: "A handler or watcher of group mail does not return on orders"
-              description: "seambus status names its process and its event."
-              runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/stopped-consumer.md#a-call-hangs"
+              summary: "A handler or watcher of group mail is hanging on orders"
+              description: "Run seambus status to find the process and the event."
+              runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/stopped-consumer.md#a-handler-hangs"
           - exp_labels: {severity: warning, topic: prices, group: shop-watch}
             exp_annotations:
-              summary: "A handler or watcher of group shop-watch does not return on prices"
-              description: "seambus status names its process and its event."
-              runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/stopped-consumer.md#a-call-hangs"
+              summary: "A handler or watcher of group shop-watch is hanging on prices"
+              description: "Run seambus status to find the process and the event."
+              runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/stopped-consumer.md#a-handler-hangs"
   - interval: 1m
     input_series: # scaled to zero: only idle and starting are fine
       - series: seambus_status_problem{service_name="export",topic="orders",group="idle",scales_to_zero="true",problem="stopped"}
@@ -535,21 +535,21 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, service_name: export, topic: orders, group: needed}
             exp_annotations:
-              summary: "Group needed does not handle orders"
-              description: "No process of the group runs, its handlers or a watcher hang, or its events wait without progress. See seambus status."
-              runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/stopped-consumer.md#a-group-handles-nothing"
+              summary: "Group needed has stopped consuming orders"
+              description: "The group has no running process, its handlers or a watcher are hanging, or it is making no progress. Run seambus status."
+              runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/stopped-consumer.md#a-consumer-has-stopped"
           - exp_labels: {severity: critical, service_name: export, topic: orders, group: unknown}
             exp_annotations:
-              summary: "Group unknown does not handle orders"
-              description: "No process of the group runs, its handlers or a watcher hang, or its events wait without progress. See seambus status."
-              runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/stopped-consumer.md#a-group-handles-nothing"
+              summary: "Group unknown has stopped consuming orders"
+              description: "The group has no running process, its handlers or a watcher are hanging, or it is making no progress. Run seambus status."
+              runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/stopped-consumer.md#a-consumer-has-stopped"
           - exp_labels: {severity: critical, service_name: export, topic: orders, group: hanging}
             exp_annotations:
-              summary: "Group hanging does not handle orders"
-              description: "No process of the group runs, its handlers or a watcher hang, or its events wait without progress. See seambus status."
-              runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/stopped-consumer.md#a-group-handles-nothing"
+              summary: "Group hanging has stopped consuming orders"
+              description: "The group has no running process, its handlers or a watcher are hanging, or it is making no progress. Run seambus status."
+              runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/stopped-consumer.md#a-consumer-has-stopped"
           - exp_labels: {severity: critical, service_name: export, topic: orders, group: unlabelled}
             exp_annotations:
-              summary: "Group unlabelled does not handle orders"
-              description: "No process of the group runs, its handlers or a watcher hang, or its events wait without progress. See seambus status."
-              runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/stopped-consumer.md#a-group-handles-nothing"
+              summary: "Group unlabelled has stopped consuming orders"
+              description: "The group has no running process, its handlers or a watcher are hanging, or it is making no progress. Run seambus status."
+              runbook_url: "https://github.com/seambus/seambus/blob/main/docs/operations/stopped-consumer.md#a-consumer-has-stopped"

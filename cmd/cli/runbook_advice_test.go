@@ -222,12 +222,13 @@ func (r *runbook) create(files string) {
 func TestEachRunbookIsFollowed(t *testing.T) {
 	t.Parallel()
 	without := map[string]string{
-		"Use the console":                 "it redrives as the command does",
-		"Use your own migration tool":     "internal/systest/migrationtools follows it",
-		"Upgrade the database's server":   "it needs two servers: package bus tests the repair of sequences on another one",
-		"An unknown schema version":       "its steps are a pause, a deployment and a redrive, which have their own runbooks",
-		"Practise failures":               "a drill has its own database and broker",
-		"A process has lost its database": "it needs a database server: the uneven scenario of internal/systest/scenarios follows it",
+		"Use the console":                     "it redrives as the command does",
+		"Use your own migration tool":         "internal/systest/migrationtools follows it",
+		"Upgrade the database server":         "it needs two servers: package bus tests the repair of sequences on another one",
+		"Events that cannot be decoded":       "its steps are a deployment and a redrive, which have their own runbooks",
+		"Add a second group on SQS":           "it needs SNS: the tests of transport/sqs cover the switch",
+		"Failure drills":                      "a drill has its own database and broker",
+		"A process cannot reach its database": "it needs a database server: the uneven scenario of internal/systest/scenarios follows it",
 	}
 	files, err := filepath.Glob("runbook_*_test.go")
 	succeeds(t, err)

@@ -76,7 +76,7 @@ func TestRunbooksForABrokerThatIsDown(t *testing.T) {
 	network := newWire(t, testlevel.Server(t, "SEAMBUS_NATS_SERVERS"))
 	r := busyInRealTime(t, fmt.Sprintf("nats://%s?prefix=r%x-", network.address, rand.Uint64()))
 	network.cut()
-	r.turnTo("Something cannot be seen")
+	r.turnTo("The status is unknown")
 	r.next(exitWrong, "wrong")
 	r.turnTo("The broker is down")
 	r.ask("step 1", "unreachable", checkFails, createFails)

@@ -69,7 +69,7 @@ func (r *runbook) addGroup() {
 
 func TestRunbookForABackfill(t *testing.T) {
 	testlevel.All(t)
-	follow(t, "Let a new group handle past events", func(r *runbook) {
+	follow(t, "Backfill a new group", func(r *runbook) {
 		r.addConsumer("search")
 		r.wantNoRepair("seambus create", r.next(exitOK))
 		r.next(exitOK)
@@ -91,7 +91,7 @@ func TestRunbookForABackfill(t *testing.T) {
 
 func TestRunbookForHandlingEventsAgain(t *testing.T) {
 	testlevel.All(t)
-	follow(t, "Handle old events again", func(r *runbook) {
+	follow(t, "Reprocess events", func(r *runbook) {
 		r.example("2026-12-17", "1999-12-17")
 		r.next(exitOK, "done")
 		r.ask("step 2")
@@ -297,12 +297,12 @@ func TestRunbookForANewEncryptionKey(t *testing.T) {
 // The tables are current. internal/systest/released has those of earlier releases.
 func TestRunbooksForAnUpdateAndARetention(t *testing.T) {
 	testlevel.All(t)
-	follow(t, "Update Seambus", func(r *runbook) {
+	follow(t, "Upgrade Seambus", func(r *runbook) {
 		r.example("search", "billing")
 		r.next(exitOK)
 		r.next(exitOK)
 		r.ask("steps 2 and 3")
-		r.turnTo("Change a retention")
+		r.turnTo("Change retention")
 		r.configure("shop", slowOutbox("retention: 2m"))
 		r.configure("billing", "inbox: {database: main, retention: 720h}")
 		r.ask("step 2, before the deployments")

@@ -33,7 +33,7 @@ func TestRunbooksForDeadLetters(t *testing.T) {
 
 func TestRunbooksForAWaitingEvent(t *testing.T) {
 	testlevel.All(t)
-	follow(t, "Try now, or give up now", func(r *runbook) {
+	follow(t, "Retry or dead-letter a waiting event", func(r *runbook) {
 		r.example("--key 41", "--key z")
 		r.example(exampleID, r.ids["z1"])
 		r.next(exitOK, "out of stock")
@@ -63,12 +63,12 @@ func TestRunbookForStaleEvents(t *testing.T) {
 
 func TestRunbooksForAStoppedGroup(t *testing.T) {
 	testlevel.All(t)
-	follow(t, "Is everything running?", func(r *runbook) {
+	follow(t, "Check the status", func(r *runbook) {
 		r.stop("billing")
 		r.publish("a2")
 		r.next(exitWrong, "No process of the group runs")
 		r.ask("the stop", "stopped")
-		r.turnTo("A group handles nothing")
+		r.turnTo("A consumer has stopped")
 		r.start("billing")
 		r.ask("step 1")
 		r.consume("a1 a2 b1")
@@ -77,7 +77,7 @@ func TestRunbooksForAStoppedGroup(t *testing.T) {
 
 func TestRunbookForAServiceThatIsScaledToZero(t *testing.T) {
 	testlevel.All(t)
-	follow(t, "A service is scaled to zero", func(r *runbook) {
+	follow(t, "Scale to zero", func(r *runbook) {
 		const figures = "metrics" + shopAndBilling
 		r.run("inbox pause --config billing.yaml --group billing --by ada --why season", exitOK)
 		r.stop("billing")
@@ -104,14 +104,14 @@ func TestRunbookForAServiceThatIsScaledToZero(t *testing.T) {
 
 func TestRunbooksForAFailingGroup(t *testing.T) {
 	testlevel.All(t)
-	follow(t, "A group fails", func(r *runbook) {
+	follow(t, "A group is failing", func(r *runbook) {
 		r.pauseWhile(errors.New("no tax rate"), "Pause the group")
 	})
 }
 
 func TestRunbookForACalledSystemThatIsDown(t *testing.T) {
 	testlevel.All(t)
-	follow(t, "A called system is down", func(r *runbook) {
+	follow(t, "A dependency is down", func(r *runbook) {
 		r.pauseWhile(bus.Unavailable(errors.New("connection refused")), "Bring that system back")
 	})
 }
@@ -135,7 +135,7 @@ func (r *runbook) pauseWhile(cause error, advice string) {
 
 func TestRunbookForAHangingCall(t *testing.T) {
 	testlevel.All(t)
-	follow(t, "A call hangs", func(r *runbook) {
+	follow(t, "A handler hangs", func(r *runbook) {
 		killed := make(chan struct{})
 		r.configure("billing", "defaults: {timeout: 10m}")
 		r.deploy("billing")
@@ -156,7 +156,7 @@ func TestRunbookForAHangingCall(t *testing.T) {
 
 func TestRunbookForALateGroup(t *testing.T) {
 	testlevel.All(t)
-	follow(t, "A group is late", func(r *runbook) {
+	follow(t, "High consumer lag", func(r *runbook) {
 		r.configure("billing", "defaults: {timeout: 6h, concurrency: 1}")
 		r.deploy("billing")
 		await.Virtual(time.Minute) // the long call takes the only place
@@ -172,7 +172,7 @@ func TestRunbookForALateGroup(t *testing.T) {
 
 func TestRunbooksForTheOutbox(t *testing.T) {
 	testlevel.All(t)
-	follow(t, "The outbox does not empty", func(r *runbook) {
+	follow(t, "The outbox is not draining", func(r *runbook) {
 		r.configure("shop", slowOutbox("relay: false"))
 		r.deploy("shop")
 		r.record("a2 b2")

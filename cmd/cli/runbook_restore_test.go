@@ -90,7 +90,7 @@ func TestRunbookForAFailover(t *testing.T) {
 		r.ask("step 3")
 		r.consume("a1 a3 a2 b1 b2")
 		r.finishWork()
-		r.turnTo("Did everything arrive?")
+		r.turnTo("Check for lost events")
 		r.next(exitOK, "complete")
 		r.ask("step 4")
 	})

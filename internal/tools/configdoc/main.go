@@ -37,7 +37,7 @@ const (
 	keysIntro = "# All keys\n\n" + generated +
 		"[Configuration](../reference/configuration.md) explains the file. `*` stands for a name that you choose, or for `topic/group`.\n\n"
 	metricsIntro = "# All metrics\n\n" + generated +
-		"[Metrics, health and traces](../reference/metrics.md) explains the values of the labels.\n"
+		"[Monitoring](../operations/monitoring.md) explains the values of the labels.\n"
 )
 
 func main() {
