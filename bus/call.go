@@ -22,7 +22,7 @@ import (
 //
 // Both steps are one attempt, and each has the time of [WithTimeout]. If a step returns an error, the
 // next attempt begins with call. For crashes, stops, middleware and the cost, see
-// docs/reference/calls.md.
+// docs/reference/handling.md#two-step-handlers-buscall.
 func Call[E event.Event, R any](call func(context.Context, E) (R, error), store func(context.Context, E, R) error) SubscribeOption {
 	return subscribeOption{apply: func(s *subscription) {
 		if call == nil {
