@@ -3,6 +3,7 @@ package bus_test
 import (
 	"context"
 	"database/sql"
+	"database/sql/driver"
 	"errors"
 	"fmt"
 	"strings"
@@ -267,6 +268,35 @@ SELECT grp, topic, i, source, i, event_type, handler, i, metadata, payload, stat
 		if n := decoded.Load(); n != copies+1 {
 			r.t.Errorf("%d dead letters were decoded %d times", copies+1, n)
 		}
+	})
+}
+
+func TestIdleSubscriptionsShareOneQueryForDeadLetters(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		var queries atomic.Int64
+		d := dialecttest.SQLite(t)
+		r := newRollout(t, d)
+		r.leaveBehind("new1", "new1:holds")
+		in, err := inbox.New(d.Hooked(t, dialecttest.Hooks{Before: func(_ context.Context, text string, _ []driver.NamedValue) error {
+			if strings.Contains(text, "redrive_after") {
+				queries.Add(1)
+			}
+			return nil
+		}}))
+		r.must(err)
+		b := newBus(t, r.tr, bus.WithInbox(in))
+		for _, group := range []string{"reader", "mail", "search"} {
+			bus.Handle(b, oldNotes, group, func(context.Context, note) error { return nil }, bus.WithIgnoreUnknown())
+		}
+		go b.Run(t.Context())
+		await.Virtual(2*time.Minute + time.Second)
+		queries.Store(0)
+		await.Virtual(time.Minute)
+		if n := queries.Load(); n != 12 {
+			t.Errorf("three idle subscriptions sent %d queries in a minute, want 12", n)
+		}
+		r.must(b.Shutdown(t.Context()))
 	})
 }
 

@@ -235,7 +235,7 @@ func TestOvertakenLetterIsRefused(t *testing.T) {
 				return bus.Permanent(errNoStock)
 			}
 			return insertEffect(ctx, e)
-		}, bus.Ignore[delivered]())
+		}, bus.Ignore[delivered](), bus.WithOnDead(bus.PassKey))
 		r := start(t, b)
 		mustRecord(t, f, placedEvent(1, 1), placedEvent(1, 2))
 		f.settle(t)

@@ -4,10 +4,14 @@ import (
 	"testing"
 	"time"
 
+	"github.com/ThreeDotsLabs/watermill/message"
+
 	"github.com/seambus/seambus/erase"
 	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/internal/consume"
 	"github.com/seambus/seambus/internal/db/dbpool"
 	"github.com/seambus/seambus/internal/db/dialect"
+	"github.com/seambus/seambus/internal/store/inboxstore"
 	"github.com/seambus/seambus/internal/testkit/dialecttest"
 )
 
@@ -74,7 +78,9 @@ func TestAnEventWhoseIDAGroupHasAppliedForAnotherKeyIsKept(t *testing.T) {
 	s.awaitRows(s.shop, `SELECT event_id FROM seambus_outbox WHERE state = 3`, "a1 a2")
 	s.did(s.billing.Exec(`UPDATE seambus_inbox SET partition_key = 'b' WHERE event_id = 'a2'`))
 	s.erase(erase.Order{Keys: []string{"a"}}, "a1", "a2")
-	s.erase(erase.Order{Keys: []string{"a"}, Unhandled: true}, "a1 a2", "")
+	sent, _ := s.sent.Load("a2")
+	derived := consume.DerivedID("a2", "a", inboxstore.Checksum(sent.(*message.Message))) // a late copy would have this ID
+	s.erase(erase.Order{Keys: []string{"a"}, Unhandled: true}, "a1 a2 "+derived, "")
 }
 
 // takeID returns a scene whose group has handled an event of key z with the ID a1.

@@ -66,7 +66,7 @@ func failFirst(_ context.Context, e placed) error {
 
 func TestFileSetsRetriesAndHoldsKeysAlsoAfterARestart(t *testing.T) {
 	t.Parallel()
-	const rules = "defaults: {retry: {max_attempts: 2}}\nsubscriptions:\n  orders/billing: {on_dead: hold, retry: {max_attempts: 3}}\n  orders/other: {}"
+	const rules = "defaults: {retry: {max_attempts: 2}, on_dead: pass}\nsubscriptions:\n  orders/billing: {on_dead: hold, retry: {max_attempts: 3}}\n  orders/other: {}"
 	withFile(t, stores+rules, func(_ *testing.T, k *bustest.Kit) {
 		bus.Handle(k.Bus(), orders, "billing", failFirst, bus.Ignore[shipped]())
 		bus.Handle(k.Bus(), orders, "mail", failFirst, bus.Ignore[shipped]())

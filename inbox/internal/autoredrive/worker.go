@@ -5,7 +5,6 @@ import (
 	"errors"
 	"maps"
 	"slices"
-	"sync/atomic"
 	"time"
 
 	"github.com/seambus/seambus/event"
@@ -55,18 +54,9 @@ type worker struct {
 	retryDelay time.Duration
 }
 
-var errFirstScan = errors.New("dead letters are being checked for an automatic redrive")
-
 // Run redrives the dead letters that sub can read, at once and then every few seconds, until ctx is canceled.
 func (p *Poller) Run(ctx context.Context, sub Subscription) {
 	w := &worker{Subscription: sub, poller: p, cfg: &p.cfg, checked: make(map[inboxstore.Mark]bool)}
-	var polled atomic.Bool
-	quiet.Await(ctx, func(context.Context) error {
-		if !polled.Load() {
-			return errFirstScan
-		}
-		return nil
-	})
 	changes := quiet.NewWatch(ctx, p.cfg.DB)
 	var tick time.Time
 	for pending, ok := false, true; ok; tick, ok = p.sleep(ctx) {
@@ -75,7 +65,6 @@ func (p *Poller) Run(ctx context.Context, sub Subscription) {
 		}
 		later, err := w.scan(ctx, tick)
 		w.retry(ctx)
-		polled.Store(true)
 		pending = later || err != nil || len(w.unchecked) > 0
 		if !p.cfg.Probe.WaitOut(ctx, err, nil) {
 			w.warn(ctx, err)
