@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"testing"
+	"time"
 
 	"github.com/ThreeDotsLabs/watermill/message"
 
@@ -181,4 +182,14 @@ func TestAHandlerCanCatchErrIDUsed(t *testing.T) {
 			t.Errorf("Record has returned %v, want nil and then ErrIDUsed", results)
 		}
 	})
+}
+
+func TestOnMySQLAHandlerRepeatsAnEventThroughAWrapperThatCannotQuery(t *testing.T) {
+	t.Parallel()
+	s, topic := newShop(t, dialecttest.MySQL(t)), event.NewTopic("dates", dated{})
+	for range 2 {
+		check(t, s.handle(func(ctx context.Context) error {
+			return s.box.Record(ctx, struct{ outbox.Execer }{inbox.Tx(ctx)}, topic, dated{ID: "a", At: time.Now()})
+		}))
+	}
 }

@@ -65,9 +65,10 @@ func (o *Outbox) insertAtCommit(ctx context.Context, tx Execer, keys event.Keys,
 	isTick := ctx.Value(scheduleKey{}) != nil // its transaction has locked the schedule's row already
 	needsOrder := hasKey && !isTick && (commits || !o.cfg.optionalTx)
 	t := consume.TransactionOf(ctx)
-	target := holdTarget{o, rows[0].Topic, t != nil && t.Pool == o.pool.Connections().ID() && !isOtherTx(t, tx)}
-	if target.inHandler {
-		if err := o.lookUpIDs(ctx, tx, keys, target, rows); err != nil {
+	inHandler := t != nil && (isInboxTx(t, tx) || t.IsOpenOn(o.pool.Connections().ID()) && poolIn(tx) == nil)
+	target := holdTarget{o, rows[0].Topic, inHandler}
+	if inHandler { // tx may be a wrapper that cannot query
+		if err := o.lookUpIDs(ctx, t.Tx, keys, target, rows); err != nil {
 			return 0, err
 		}
 	}

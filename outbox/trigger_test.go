@@ -98,3 +98,12 @@ func TestTablesWorkAfterTheirOwnerHasChanged(t *testing.T) {
 		})
 	}
 }
+
+func TestTheCommitOrderTriggerIsRepairedBehindPgBouncer(t *testing.T) {
+	t.Parallel()
+	direct, pooled := dialecttest.PgBouncer(t)
+	run(t, direct.Migrated(t, dialect.SetOutbox), `ALTER TABLE seambus_outbox DISABLE TRIGGER USER`)
+	db := pooled.Open(t)
+	wantRefusal(t, db, "is disabled")
+	wantCommitOrder(t, db, newBox(t, db, newFake(), outbox.WithMigrate()))
+}
