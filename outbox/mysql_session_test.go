@@ -33,7 +33,7 @@ var sessionSteps = [][]string{
 	{`INSERT INTO seen VALUES (ROW_COUNT()); CALL note_id()`},
 	{`SELECT SQL_CALC_FOUND_ROWS n FROM orders ORDER BY id LIMIT 1`, `CALL note(FOUND_ROWS())`},
 	{`INSERT IGNORE INTO orders (n) VALUES ('x')`, `SHOW WARNINGS`},
-	{`INSERT IGNORE INTO orders (n) VALUES ('x')`, `CALL note(@@warning_count)`},
+	{`INSERT IGNORE INTO orders (n) VALUES ('x')`, `SET @w = @@warning_count; CALL note(@w)`},
 	{`INSERT IGNORE INTO orders (n) VALUES ('x')`, `GET DIAGNOSTICS @n = NUMBER, @r = ROW_COUNT`, `SELECT @n, @r`},
 	{`SELECT unknown FROM orders`, `SHOW ERRORS`},
 	{`SELECT unknown FROM orders`, `SELECT ROW_COUNT()`},
@@ -43,8 +43,8 @@ var sessionSteps = [][]string{
 	{`CALL set_savepoint()`, `CALL note(#)`, `ROLLBACK TO hidden`},
 }
 
-// The reference run inserts a marker where the other one records an event, but on a second pass, because
-// that INSERT is visible in the session. Set SEAMBUS_SEED to repeat a run.
+// Each script runs three times: without Record, which gives the expected observations; with a plain INSERT in
+// its place, which gives the expected events; and with Record. Set SEAMBUS_SEED to repeat a run.
 func TestOnMySQLRecordIsInvisibleInTheSession(t *testing.T) {
 	t.Parallel()
 	seed, err := strconv.ParseUint(cmp.Or(os.Getenv("SEAMBUS_SEED"), fmt.Sprint(rand.Uint64())), 10, 64)

@@ -57,12 +57,12 @@
   test: TestErrorThatTheHandlerIgnoresOnPostgresIsNamed
   level: all
 
-- promise: InTx inside a handler is refused.
+- promise: InTx inside a handler joins its transaction.
   file: outbox/outbox.go
-  old: 'o.refuseSecondTx(ctx); err != nil'
-  new: 'o.refuseSecondTx(ctx); false'
-  package: outbox/pgxoutbox
-  test: TestInTxFailsOnlyWhileAHandlerOfTheSameDatabaseRuns
+  old: 'o.refuseSecondTx(ctx) != nil {'
+  new: 'false {'
+  package: outbox
+  test: TestInTxJoinsTheTransactionOfItsHandler
   level: all
 
 - promise: A schedule in the future is reported.

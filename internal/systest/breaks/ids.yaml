@@ -21,8 +21,8 @@
 
 - promise: Record refuses the id of an event with another payload.
   file: outbox/record_ids.go
-  old: bytes.Equal(plain[0].Data, plain[1].Data)
-  new: bytes.Equal(nil, nil)
+  old: store.IsRepeat(plain[0].Data, plain[1].Data,
+  new: store.IsRepeat(nil, nil,
   package: outbox
   test: TestIDOfAnotherEventIsRefused
 
