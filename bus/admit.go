@@ -46,7 +46,22 @@ func (b *beginner) admit(ctx context.Context) error {
 	// confirm repeats a check that had no result.
 	backlog, err := newgroup.Inspect(ctx, b.transport, b.Topic.Name(), b.Group)
 	b.backlogUnknown = err != nil
-	return backlog.Err()
+	return b.unlessEstablished(ctx, backlog.Err())
+}
+
+// unlessEstablished returns refusal, unless the group has already handled events of the topic in this
+// inbox, on a standalone router or with an early release.
+func (b *beginner) unlessEstablished(ctx context.Context, refusal error) error {
+	if refusal == nil {
+		return nil
+	}
+	handled, err := b.inbox.HasHandled(ctx)
+	if err != nil {
+		return fmt.Errorf("%w; its earlier runs are unknown: %w", refusal, dialect.Explain(err))
+	} else if handled {
+		return nil
+	}
+	return refusal
 }
 
 func (b *beginner) compareBroker(ctx context.Context) error {
@@ -70,7 +85,7 @@ func (b *beginner) confirm(ctx context.Context) error {
 		return nil
 	}
 	if b.backlogUnknown {
-		if err := b.confirmBacklog(ctx); err != nil {
+		if err := b.unlessEstablished(ctx, b.confirmBacklog(ctx)); err != nil {
 			return err
 		}
 	}

@@ -50,14 +50,21 @@ func (x *examination) newGroups(ctx context.Context, b namedTransport, needs tra
 	}
 }
 
-// neverStarted returns those of subs that no bus has run on the inbox.
+// neverStarted returns those of subs that have never run on the inbox.
 func (x *examination) neverStarted(ctx context.Context, subs []transport.Subscription) ([]transport.Subscription, error) {
 	err := x.withDatabase(ctx, x.config.database(x.config.Inbox.Database), func(d dialect.Dialect, db *sql.DB) error {
 		if version, err := dbschema.Of(d).Applied(ctx, db, dialect.SetInbox, dialect.DefaultPrefix); err != nil || version == 0 {
 			return err
 		}
-		started, err := inboxstore.NewRoutes(db, d).Brokers(ctx)
-		subs = slices.DeleteFunc(subs, func(s transport.Subscription) bool { _, ok := started[s]; return ok })
+		routes := inboxstore.NewRoutes(db, d)
+		started, err := routes.Brokers(ctx)
+		subs = slices.DeleteFunc(subs, func(s transport.Subscription) bool {
+			_, ran := started[s]
+			if !ran && err == nil {
+				ran, _ = routes.HasHandled(ctx, s) // after an error the group counts as new, as at startup
+			}
+			return ran
+		})
 		return err
 	})
 	return subs, err

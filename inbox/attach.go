@@ -64,6 +64,7 @@ func (internals) Attach(in *Inbox, topic string, cfg transport.SubscriberConfig,
 		return in.shareRate(ctx, cfg.Group, limiter)
 	}
 	sub := store.Subscription{Group: cfg.Group, Topic: topic}
+	routes := store.NewRoutes(in.db, in.store.Dialect)
 	attachment := consume.Attachment{
 		Inbox: &attached{in: in, group: cfg.Group, reader: reader}, Log: in.log,
 		Replay: r, ShareRate: share, Database: in.probe, PoolAllows: in.poolAllows, Migrates: in.config.migrate,
@@ -75,6 +76,9 @@ func (internals) Attach(in *Inbox, topic string, cfg transport.SubscriberConfig,
 					return past, err
 				}
 			}
+		},
+		HasHandled: func(ctx context.Context) (bool, error) {
+			return routes.HasHandled(ctx, transport.Subscription{Topic: topic, Group: cfg.Group})
 		},
 		Move: func(ctx context.Context, kind, id string) error {
 			return in.store.Subscriptions.SetBroker(ctx, sub, kind, id)
@@ -91,7 +95,7 @@ func (internals) Attach(in *Inbox, topic string, cfg transport.SubscriberConfig,
 			return in.store.Subscriptions.SetBeginning(ctx, sub, in.ownRetention(), t, began)
 		},
 	}
-	return attachment, swap.NewInbox(store.NewRoutes(in.db, in.store.Dialect)), nil
+	return attachment, swap.NewInbox(routes), nil
 }
 
 // attached is the inbox of one subscription of a bus. It implements [consume.Inbox].

@@ -49,6 +49,14 @@ func (r *Routes) Brokers(ctx context.Context) (map[transport.Subscription]consum
 	}, `SELECT grp, topic, types FROM seambus_retentions WHERE types IS NOT NULL`)
 }
 
+// HasHandled reports whether the inbox contains an ID of the subscription. That shows earlier runs for
+// which no types are stored: those of a standalone router, and of early releases. The query may scan all
+// IDs of the group.
+func (r *Routes) HasHandled(ctx context.Context, sub transport.Subscription) (found bool, _ error) {
+	err := r.run.Row(ctx, r.db, `SELECT EXISTS (SELECT 1 FROM seambus_inbox WHERE grp = $1 AND topic = $2)`, sub.Group, sub.Topic).Scan(&found)
+	return found, err
+}
+
 // Progress returns what is stored for a group, or [sql.ErrNoRows].
 func (r *Routes) Progress(ctx context.Context, s transport.Subscription) (text string, revision int64, err error) {
 	err = r.run.Row(ctx, r.db, `SELECT revision, progress FROM seambus_routes WHERE grp = $1 AND topic = $2`, s.Group, s.Topic).Scan(&revision, &text)

@@ -107,6 +107,13 @@ func TestDeploymentsOnATopicWithOldEventsStart(t *testing.T) {
 			shop.serve("cake", "", "search")
 			shop.want("search", "soup", "pasta", "salad", "cake")
 		},
+		"a group of a standalone router or an early release": func(shop *service) {
+			shop.leaveWaiting("pasta")
+			shop.ageLog(2 * time.Hour)
+			shop.exec(`DELETE FROM seambus_retentions`)
+			shop.wantWarnings("subscriptions: {orders/mail: {}}", needsBeginWith, 0)
+			shop.serve("salad", "", "mail")
+		},
 		"a reset development database": func(shop *service) { shop.another("shop").serve("pasta", "", "mail") },
 		"a renamed service": func(shop *service) {
 			shop.name = "store"
