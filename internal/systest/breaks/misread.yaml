@@ -14,8 +14,8 @@
 
 - promise: An event that only lacks a field is handled.
   file: internal/events/jsonfields/missing.go
-  old: 'hasUnknown && f.needsValue()'
-  new: 'f.needsValue()'
+  old: 'hasUnknown && !m.mayOmit('
+  new: '!m.mayOmit('
   package: event
   test: TestEventWithOtherNamesIsAContractBreak
 
