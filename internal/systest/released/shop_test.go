@@ -4,6 +4,7 @@ import (
 	"context"
 	"database/sql"
 	"fmt"
+	"maps"
 	"testing"
 	"time"
 
@@ -24,6 +25,8 @@ func TestReleasedShopContinuesWhereItStopped(t *testing.T) {
 func continueShop(t *testing.T, db *sql.DB) {
 	t.Helper()
 	s := newScene(t, db)
+	var blocked int // 1 if the release's dead letter blocks its key, which is the default in later releases
+	check(t, db.QueryRowContext(t.Context(), `SELECT count(*) FROM seambus_held WHERE grp = 'mail' AND partition_key = 'dead'`).Scan(&blocked))
 	s.makeDue(t, "due")
 	s.cancelScheduled(t)
 	s.run(t, "ledger", bus.WithOutbox(s.box))
@@ -41,10 +44,13 @@ func continueShop(t *testing.T, db *sql.DB) {
 	s.await(t, want)
 
 	s.resume(t)
-	want["mail"] = unread
+	want["mail"] = maps.Clone(unread)
+	if blocked == 1 {
+		delete(want["mail"], "dead")
+	}
 	s.await(t, want)
 
-	s.readNote(t)
+	s.readNote(t, 2-blocked)
 	s.readRest(t)
 }
 
@@ -96,14 +102,14 @@ func (s *scene) resume(t *testing.T) {
 }
 
 // readNote checks that a new dead letter gets the same cause as the old one, and so its note.
-func (s *scene) readNote(t *testing.T) {
+func (s *scene) readNote(t *testing.T, deadLetters int) {
 	t.Helper()
-	await.Success(t, "both dead letters have the cause with the note", func() error {
+	await.Success(t, "the dead letters have the cause with the note", func() error {
 		causes, err := s.in.Causes(t.Context(), "", time.Time{}, 10)
 		if err != nil {
 			return err
 		}
-		if len(causes) != 1 || causes[0].Count != 2 || causes[0].Note.Text != "I am on it" || causes[0].Note.Link != "https://tickets.example/7" {
+		if len(causes) != 1 || causes[0].Count != deadLetters || causes[0].Note.Text != "I am on it" || causes[0].Note.Link != "https://tickets.example/7" {
 			return fmt.Errorf("causes: %+v", causes)
 		}
 		return nil
