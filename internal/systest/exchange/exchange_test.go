@@ -24,7 +24,7 @@ import (
 )
 
 // orderPlacedV1 is the event of the old program. orderPlaced is its new version. It keeps the old
-// field for consumers that are already deployed.
+// field and the major version, because deployed consumers dead-letter a higher one.
 type (
 	orderPlacedV1 struct {
 		OrderID string `json:"orderId"`
@@ -41,7 +41,7 @@ func (orderPlacedV1) EventType() string      { return "order.placed" }
 func (e orderPlacedV1) PartitionKey() string { return e.OrderID }
 func (orderPlaced) EventType() string        { return "order.placed" }
 func (e orderPlaced) PartitionKey() string   { return e.OrderID }
-func (orderPlaced) SchemaVersion() string    { return "2" }
+func (orderPlaced) SchemaVersion() string    { return "1.1" }
 
 var upgrade = event.Upgrade(func(old orderPlacedV1) orderPlaced { return orderPlaced{old.OrderID, old.Euros, 100 * old.Euros} })
 
