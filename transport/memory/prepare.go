@@ -11,8 +11,8 @@ import (
 var _ transport.Preparer = (*Transport)(nil)
 
 // Prepare creates the first groups of a topic in one step, so that all of them receive the events that
-// wait in the outbox of another bus. It does nothing if the topic has kept messages for its first group.
-// See [transport.Preparer].
+// wait in the outbox of another bus. It does nothing if the topic has kept messages for its first group,
+// or if its events never wait because of [WithUnread]. See [transport.Preparer].
 func (t *Transport) Prepare(_ context.Context, topic string, groups []string) error {
 	tp, err := t.topic(topic)
 	if err != nil {
@@ -20,7 +20,7 @@ func (t *Transport) Prepare(_ context.Context, topic string, groups []string) er
 	}
 	tp.mu.Lock()
 	defer tp.mu.Unlock()
-	if len(tp.groups) > 0 || len(tp.backlog) > 0 {
+	if len(tp.groups) > 0 || len(tp.backlog) > 0 || t.cfg.unread.Has(topic) {
 		return nil
 	}
 	for _, name := range groups {
