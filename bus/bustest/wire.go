@@ -38,6 +38,19 @@ func (w *wire) BeginWithNew(ctx context.Context, topic, group string) (time.Time
 	return w.brokerOf(group).BeginWithNew(ctx, topic, group)
 }
 
+// Prepare implements [transport.Preparer]. Under [EveryOrder], each group has a broker of its own.
+func (w *wire) Prepare(ctx context.Context, topic string, groups []string) error {
+	if w.kit.order == nil {
+		return w.Transport.Prepare(ctx, topic, groups)
+	}
+	for _, group := range groups {
+		if err := w.brokerOf(group).Prepare(ctx, topic, []string{group}); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 // brokerOf returns the broker from which a group receives.
 func (w *wire) brokerOf(group string) *memory.Transport {
 	if w.kit.order != nil {
