@@ -110,7 +110,7 @@ func TestRunbookForRenamingAGroup(t *testing.T) {
 		r.stop("billing")
 		r.publish("a2")
 		r.ask("step 2", "stopped")
-		r.next(exitOK, "would get the name letters", "--topic orders --group billing --discard")
+		r.next(exitOK, "would receive the name letters", "--topic orders --group billing --discard")
 		r.next(exitOK, "now have the name letters")
 		r.run("deadletter audit --config billing.yaml", exitOK, "(old name: billing)")
 		r.run("trace "+r.ids["y1"]+" --config shop.yaml --config billing.yaml", exitOK, "letters", "no such warehouse")

@@ -104,6 +104,7 @@ func TestRunbookForALostBroker(t *testing.T) {
 		r.stop("shop")
 		r.removeDatabase("log")
 		r.run("verify"+shopAndBilling, exitUnknown, "the broker cannot be asked")
+		r.configure("shop billing", "topics: {orders: {transport: sql, force: true}}") // the new tables are another broker
 		r.start("shop")
 		r.publish("a3")
 		r.run("verify --ids 1"+shopAndBilling, exitBroken, "and 2 more; list them with --ids 3") // with the long call's event

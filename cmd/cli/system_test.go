@@ -26,6 +26,7 @@ import (
 	"github.com/seambus/seambus/internal/testkit/dialecttest"
 	"github.com/seambus/seambus/internal/testkit/testlevel"
 	"github.com/seambus/seambus/outbox"
+	"github.com/seambus/seambus/transport"
 	"github.com/seambus/seambus/transport/memory"
 )
 
@@ -155,12 +156,27 @@ func TestAllToolsFindAGroupWithTwoInboxes(t *testing.T) {
 	t.Parallel()
 	l := newLandscape(t)
 	const sms = onLog + "inbox: {database: main}\n" // only its code has the group
-	t.Run("a first start beside the other service would be refused", func(t *testing.T) {
+	t.Run("it runs alone, because a start beside the other service is refused", func(t *testing.T) {
 		alone := &landscape{T: t, dir: l.dir}
 		alone.start(alone.write("sms", "sms", "log", sms), "notify")
 	})
+	// An older release would run beside it. To produce the same facts, sms runs on a copy of the broker,
+	// and a plain subscriber stands in for its member.
+	log, err := os.ReadFile(filepath.Join(l.dir, "log.db"))
+	succeeds(t, err)
+	succeeds(t, os.WriteFile(filepath.Join(l.dir, "copy.db"), log, 0o600))
 	l.start(l.write("mail", "mail", "log", onLog+consumer("notify")), "notify")
-	l.start(l.write("sms", "sms", "log", sms), "notify")
+	l.start((&landscape{T: t, dir: l.dir}).write("sms", "sms", "copy", sms), "notify")
+	member, err := openStack(t, l.write("sms", "sms", "log", sms)).Transport().Subscriber(transport.SubscriberConfig{Group: "notify"})
+	succeeds(t, err)
+	defer member.Close()
+	messages, err := member.Subscribe(t.Context(), "orders")
+	succeeds(t, err)
+	go func() {
+		for msg := range messages {
+			msg.Ack()
+		}
+	}()
 	l.start(l.write("shop", "shop", "log", onLog+producer))
 	const finding = "mail.yaml and sms.yaml both have the subscription orders/notify and do not share an inbox"
 	l.prints("check --timeout 2m", exitWrong, "wrong  "+finding, "give each service its own group", "mail.yaml: 1 problem", "sms.yaml: 1 problem", "shop.yaml: no problems")
