@@ -11,12 +11,6 @@ import (
 	"github.com/seambus/seambus/internal/swap"
 )
 
-// WithRetired has no effect.
-//
-// Deprecated: A new group no longer depends on earlier groups; see [WithBeginning]. To remove a group
-// from the status, list it under the retired setting of the config file.
-func WithRetired(_, _ string) Option { return busOption(func(*config) {}) }
-
 // admit runs the startup checks of a subscription before it changes anything on the broker or in the
 // inbox. It returns an error if the subscription would split or reprocess events. After a change of
 // broker, it makes the group wait.

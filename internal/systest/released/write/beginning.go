@@ -19,7 +19,7 @@ var fillBeginning = withService(func(s *service, ctx context.Context) error {
 
 func (s *service) runNewGroups(ctx context.Context) error {
 	for _, group := range []string{"crm", "search"} {
-		b, err := bus.New(s.log, bus.WithInbox(s.in), startAfter(notes.Plain, "crm"))
+		b, err := bus.New(s.log, bus.WithInbox(s.in))
 		if err != nil {
 			return err
 		}

@@ -60,7 +60,7 @@ func (s *service) delayAndIgnore(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	mail, err := bus.New(s.log, bus.WithInbox(s.in), startAfter(notes.Plain, "search"))
+	mail, err := bus.New(s.log, bus.WithInbox(s.in))
 	if err != nil {
 		return err
 	}

@@ -32,7 +32,7 @@ func (s *service) parkEncrypted(ctx context.Context) error {
 }
 
 func (s *service) runCRM(ctx context.Context, topic *event.Topic, opts ...bus.SubscribeOption) error {
-	b, err := bus.New(s.log, bus.WithInbox(s.in), startAfter(topic, "search"))
+	b, err := bus.New(s.log, bus.WithInbox(s.in))
 	if err != nil {
 		return err
 	}

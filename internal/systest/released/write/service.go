@@ -62,12 +62,6 @@ func newInbox(db *sql.DB) (*inbox.Inbox, error) {
 		inbox.WithDiscardedRetention(notes.Forever), inbox.WithStaleRetention(notes.Forever))
 }
 
-// startAfter lets a new group start although the group earlier, which a scene ran before it, has stopped.
-// Otherwise the bus would suspect a rename. The option is not stored.
-func startAfter(topic *event.Topic, earlier string) bus.Option {
-	return bus.WithRetired(topic.Name(), earlier)
-}
-
 func (s *service) record(ctx context.Context, topic *event.Topic, events ...event.Event) error {
 	return s.box.InTx(ctx, func(tx *sql.Tx) error { return s.box.Record(ctx, tx, topic, events...) })
 }

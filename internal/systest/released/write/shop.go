@@ -85,7 +85,7 @@ func (s *service) handleLive(ctx context.Context) error {
 	if err := publisher.Publish(ctx, orders, Step{"a", 1}, Step{"a", 2}, Step{"b", 1}, Step{"dead", 1}, Step{"past", 5}); err != nil {
 		return err
 	}
-	err = errors.Join(s.readLog(ctx, "ledger"), s.readLog(ctx, "mail", bus.WithInbox(s.in), startAfter(orders, "search")),
+	err = errors.Join(s.readLog(ctx, "ledger"), s.readLog(ctx, "mail", bus.WithInbox(s.in)),
 		s.readLog(ctx, "search", bus.WithInbox(s.in)))
 	return errors.Join(err, publisher.Publish(ctx, orders, Step{"a", 3}, Step{"b", 2}))
 }

@@ -28,7 +28,7 @@ func (s *service) useOldBroker(ctx context.Context) error {
 		return err
 	}
 	for _, group := range []string{"billing", "mail"} {
-		b, err := bus.New(s.log, bus.WithInbox(s.in), startAfter(notes.Plain, "billing"))
+		b, err := bus.New(s.log, bus.WithInbox(s.in))
 		if err != nil {
 			return err
 		}
