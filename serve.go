@@ -89,7 +89,7 @@ func (f *frontend) finishRequests(ctx context.Context, web *http.Server) error {
 	defer cancel()
 	if err := web.Shutdown(ctx); err != nil {
 		_ = web.Close() // it cancels the contexts of the remaining requests
-		return fmt.Errorf("seambus: requests did not finish within drain_timeout (%v); a stream must end with App.Stopping: %w", f.stop.DrainTimeout(), err)
+		return fmt.Errorf("seambus: requests did not finish within drain_timeout (%v); long-running requests must return when App.Stopping is closed: %w", f.stop.DrainTimeout(), err)
 	}
 	return nil
 }

@@ -35,7 +35,7 @@ func (a App) notify(first func()) (release func()) {
 	var waiting sync.WaitGroup
 	waiting.Go(func() {
 		if second, ok := shutdown.AwaitSignals(signals, first).(syscall.Signal); ok {
-			a.Logger().Warn("second signal, process ends at once", "signal", second.String())
+			a.Logger().Warn("second signal received, exiting immediately", "signal", second.String())
 			os.Exit(128 + int(second)) // the code with which a shell reports the signal
 		}
 	})

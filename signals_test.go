@@ -104,7 +104,7 @@ func TestSignalLeavesTheDatabaseOpenForTheRequestsOfTheCaller(t *testing.T) {
 	logged := func(line string) bool { return strings.Contains(output.String(), line) }
 	await.That(t, "the request runs", func() bool { return logged("request runs") })
 	must(t, service.Process.Signal(syscall.SIGTERM))
-	await.That(t, "Run waits or returns", func() bool { return logged("waiting for the context") || logged("Run has returned") })
+	await.That(t, "Run waits or returns", func() bool { return logged("waiting for Run's context") || logged("Run has returned") })
 	_ = input.Close() // the process may have ended
 	if err := service.Wait(); err != nil || !logged("request ends: <nil>") || !logged("afterwards: sql: database is closed") {
 		t.Errorf("the service ended with %v:\n%s", err, output)

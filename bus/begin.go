@@ -121,7 +121,7 @@ func (b *beginner) begin(ctx context.Context) error {
 	}
 	b.past = consume.Past{Ran: true, Beginning: began}
 	if began.IsZero() {
-		b.log.InfoContext(ctx, "group already has a position, and continues there")
+		b.log.InfoContext(ctx, "group already has a position, resuming from it")
 	} else {
 		b.log.InfoContext(ctx, "group begins with new events", slog.Time("since", began))
 	}
@@ -151,7 +151,7 @@ func (b *beginner) warnOfBacklog(ctx context.Context) {
 	case b.beginning == BeginWithNew && !b.past.Beginning.IsZero():
 		state, err := b.transport.Inspect(ctx, b.Topic.Name(), b.Group)
 		if err == nil && state.Oldest > time.Since(b.past.Beginning)+clockSlack {
-			b.log.WarnContext(ctx, "group gets events from before its beginning", slog.Time("began", b.past.Beginning), slog.Int64("lag", state.Lag),
+			b.log.WarnContext(ctx, "group is receiving events from before its starting position", slog.Time("began", b.past.Beginning), slog.Int64("lag", state.Lag),
 				slog.String("remedy", "the broker may have lost the group's position; see docs/operations/groups.md"))
 		}
 	case b.saga && b.beginning == BeginWithOldest && b.transport.For(b.Topic.Name()).Can(broker.Lag):
@@ -159,8 +159,8 @@ func (b *beginner) warnOfBacklog(ctx context.Context) {
 			return
 		}
 		if lag, err := b.transport.Lag(ctx, b.Topic.Name(), b.Group); err == nil && lag > 0 {
-			b.log.WarnContext(ctx, "new saga handles earlier events, their deadlines may be over", slog.Int64("lag", lag),
-				slog.String("remedy", "to leave them out, set begin_with: new before a saga's first start; see docs/guide/sagas.md"))
+			b.log.WarnContext(ctx, "new saga is handling earlier events whose deadlines may have passed", slog.Int64("lag", lag),
+				slog.String("remedy", "to skip them, set begin_with: new before a saga's first start; see docs/guide/sagas.md"))
 		}
 	}
 }

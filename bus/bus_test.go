@@ -249,7 +249,7 @@ func TestGivenUpEventIsLoggedWithoutItsPayload(t *testing.T) {
 		if err := r.stop(); err != nil {
 			t.Fatal(err)
 		}
-		for _, want := range []string{"level=ERROR", "event given up", "topic=orders", "group=fulfillment", "event_id=", "type=order.placed", "key=7", "attempt=1", "class=permanent", "no such order"} {
+		for _, want := range []string{"level=ERROR", "event dead-lettered", "topic=orders", "group=fulfillment", "event_id=", "type=order.placed", "key=7", "attempt=1", "class=permanent", "no such order"} {
 			if !strings.Contains(log.String(), want) {
 				t.Errorf("%q is missing in the log: %s", want, log.String())
 			}

@@ -48,16 +48,16 @@ func TestSubscriptionsAreCheckedAgainstTheTransportsCapabilities(t *testing.T) {
 		refused []string // texts that the error must contain, besides the transport's name
 		remedy  map[string][]bus.SubscribeOption
 	}{
-		"order": {unordered, with(), []string{"each key's events in order", "bus.WithAnyOrder"}, with(bus.WithAnyOrder())},
+		"order": {unordered, with(), []string{"need ordered delivery", "bus.WithAnyOrder"}, with(bus.WithAnyOrder())},
 		"order for held keys": {
-			unordered, with(bus.WithAnyOrder(), bus.WithInbox(in), bus.WithOnDead(bus.HoldKey)), []string{"holding a key", "bus.PassKey"},
+			unordered, with(bus.WithAnyOrder(), bus.WithInbox(in), bus.WithOnDead(bus.HoldKey)), []string{"blocking a key", "bus.PassKey"},
 			with(bus.WithAnyOrder(), bus.WithInbox(in), bus.WithOnDead(bus.PassKey)),
 		},
 		"delay": {
 			func(c *transport.Capabilities) { c.MaxDelay = time.Hour }, with(hours), []string{"3h0m0s", "1h0m0s", "bus.WithInbox"}, with(hours, bus.WithInbox(in)),
 		},
 		"size":               {small, with(bus.WithLargestEvent(2000)), []string{"2000 bytes", "1000 bytes"}, with(bus.WithLargestEvent(500))},
-		"size of attributes": {small, with(bus.WithLargestEvent(1000)), []string{"1000 bytes", "attributes included"}, with()},
+		"size of attributes": {small, with(bus.WithLargestEvent(1000)), []string{"1000 bytes", "including attributes"}, with()},
 		"groups": {
 			func(c *transport.Capabilities) { c.Groups = 1 }, map[string][]bus.SubscribeOption{"billing": nil, "stock": nil}, []string{"billing", "stock", "supports 1"}, with(),
 		},

@@ -74,7 +74,7 @@ func TestKeyKeepsItsOrderIfAMiddlewarePassesOnACopyWithoutAContext(t *testing.T)
 			}
 			await.Virtual(3 * time.Minute)
 			r.mustStop(t)
-			if handled.String() != "1 2 " || strings.Contains(log.String(), "without its handler") {
+			if handled.String() != "1 2 " || strings.Contains(log.String(), "without calling its handler") {
 				t.Errorf("%s: handled %q, want 1 and then 2, and no false warning:\n%.2000s", name, &handled, log)
 			}
 		})

@@ -68,7 +68,7 @@ func TestSingleCallsSlowDownAfterDeadlocksAndSpeedUpAgain(t *testing.T) {
 			if c.handled.Load() != 2*events || most.Load() != pool {
 				t.Errorf("%s: a minute later %d calls run at once, and %d events are handled", way, most.Load(), c.handled.Load())
 			}
-			for _, line := range []string{"handlers deadlock, running fewer at once", "deadlocks have ended"} {
+			for _, line := range []string{"handlers are deadlocking, reducing concurrency", "deadlocks have stopped"} {
 				if n := strings.Count(log.String(), line); n != 1 {
 					t.Errorf("%s: the log says %q %d times, want once", way, line, n)
 				}

@@ -381,7 +381,7 @@ func TestHealthMetricsAndLogShowAnOutage(t *testing.T) {
 		if problem := pausedPart(t, c.Bus); problem != "" {
 			t.Errorf("after the outage, health says %q", problem)
 		}
-		for _, line := range []string{"outage noticed", "outage is over", "full speed again"} {
+		for _, line := range []string{"outage noticed", "outage is over", "back at full throughput"} {
 			if n := strings.Count(log.String(), line); n != 1 {
 				t.Errorf("the log has %q %d times, want once", line, n)
 			}

@@ -91,7 +91,7 @@ func (b *execution) logLeftEvents(ctx context.Context) {
 			continue
 		}
 		if left, err := b.transport.Lag(ctx, s.Topic.Name(), s.Group); err == nil && left > 0 {
-			b.config.logger.WarnContext(ctx, "unhandled events end with the transport, unless they are in an outbox",
+			b.config.logger.WarnContext(ctx, "transport is not durable, so unhandled events are lost unless they are in an outbox",
 				"topic", s.Topic.Name(), "group", s.Group, "events", left)
 		}
 	}

@@ -103,7 +103,7 @@ func (l *opening) subscribe(ctx context.Context, log *slog.Logger, failed func()
 			return err
 		}
 		if attempt == 1 {
-			log.WarnContext(ctx, "broker unreachable, subscription waits", "error", errtext.Clean(err))
+			log.WarnContext(ctx, "broker unreachable, waiting to subscribe", "error", errtext.Clean(err))
 		}
 		l.waits.Store(&err)
 		failed()

@@ -60,7 +60,7 @@ func TestStartWarnsOfATimeoutAboveTheDrainTimeout(t *testing.T) {
 		{time.Minute, time.Second, 0},           // the drain of the test kit
 	} {
 		log := warningsOf(t, bus.On(func(context.Context, placed) error { return nil }), bus.WithTimeout(c.timeout), bus.WithDrainTimeout(c.drain))
-		if strings.Count(log, "timeout is above drain_timeout") != c.want {
+		if strings.Count(log, "timeout exceeds drain_timeout") != c.want {
 			t.Errorf("%+v: the log is %q", c, log)
 		}
 	}

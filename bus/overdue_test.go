@@ -64,10 +64,10 @@ func TestAHandlerThatIgnoresItsTimeoutIsReported(t *testing.T) {
 				if n := handled.Load(); n != 100 {
 					t.Errorf("%d events were handled, want 100", n)
 				}
-				if problem := pausedPart(t, b); !strings.HasPrefix(problem, "3 handler calls still run after their timeout") {
+				if problem := pausedPart(t, b); !strings.HasPrefix(problem, "3 handler calls are still running after their timeout") {
 					t.Errorf("health says %q", problem)
 				}
-				if n := strings.Count(out.String(), `level=ERROR msg="handler still runs after its timeout" topic=orders group=fulfillment`); n != deaf {
+				if n := strings.Count(out.String(), `level=ERROR msg="handler is still running after its timeout" topic=orders group=fulfillment`); n != deaf {
 					t.Errorf("%d lines in the log, want %d:\n%s", n, deaf, out.String())
 				}
 				close(release)
@@ -101,7 +101,7 @@ func TestAWatcherThatDoesNotReturnIsReported(t *testing.T) {
 		}
 		want := func(overdue int) {
 			t.Helper()
-			if got := b.Health(t.Context()); len(got) != overdue || overdue > 0 && (got[0].Blocks || !strings.HasPrefix(got[0].Err.Error(), "a watcher does not return")) {
+			if got := b.Health(t.Context()); len(got) != overdue || overdue > 0 && (got[0].Blocks || !strings.HasPrefix(got[0].Err.Error(), "a watcher has not returned")) {
 				t.Errorf("health says %v", got)
 			}
 			meters.Want(t, fmt.Sprint(`seambus_bus_overdue_calls{group="service-watch",topic="orders"} `, overdue))
@@ -113,7 +113,7 @@ func TestAWatcherThatDoesNotReturnIsReported(t *testing.T) {
 		close(release)
 		await.Virtual(6 * time.Second)
 		want(0)
-		if n := strings.Count(out.String(), `level=ERROR msg="watcher does not return" topic=orders`); n != 1 || !strings.Contains(out.String(), "key=7") {
+		if n := strings.Count(out.String(), `level=ERROR msg="watcher has not returned" topic=orders`); n != 1 || !strings.Contains(out.String(), "key=7") {
 			t.Errorf("%d lines in the log:\n%s", n, out.String())
 		}
 		if err := r.stop(); err != nil {

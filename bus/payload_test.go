@@ -56,7 +56,7 @@ func TestLogOfAnUndecodableEventHasNoPayload(t *testing.T) {
 				if err := r.stop(); err != nil {
 					t.Fatal(err)
 				}
-				if !strings.Contains(log.String(), "event given up") || !strings.Contains(log.String(), "event_id=e1") {
+				if !strings.Contains(log.String(), "event dead-lettered") || !strings.Contains(log.String(), "event_id=e1") {
 					t.Errorf("the log does not say that the event was given up:\n%s", log.String())
 				}
 				if strings.Contains(log.String(), "4711") {

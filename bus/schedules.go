@@ -35,7 +35,8 @@ func (b *execution) refuseTwins() error {
 			if other, found := first[s]; !found {
 				first[s] = own
 			} else if other.content != own.content {
-				errs = append(errs, fmt.Errorf("schedule %q gives the same ids on the outboxes %s and %s, so groups would handle only one event of each due time: %s",
+				errs = append(errs, fmt.Errorf("schedule %q produces the same IDs in outboxes %s and %s, so groups would handle only "+
+					"one of their events per occurrence: %s",
 					s.Name, other.outbox, own.outbox, outboxlink.TwinRemedy))
 			}
 		}

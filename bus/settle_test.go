@@ -232,7 +232,7 @@ func TestNothingIsAcknowledgedWithoutAReason(t *testing.T) {
 			`seambus_bus_events_total{event_type="`+metrics.Unknown+`",group="fulfillment",outcome="ignored",topic="orders"} 3`)
 		var logged []string
 		for line := range strings.Lines(log.String()) {
-			if _, attrs, ok := strings.Cut(line, "acknowledged without its handler"); ok {
+			if _, attrs, ok := strings.Cut(line, "acknowledged without calling its handler"); ok {
 				logged = append(logged, attrs[strings.LastIndex(attrs, "event_id="):])
 			}
 		}
@@ -282,7 +282,7 @@ func TestADeliverySurvivesMiddlewareThatReplacesTheContext(t *testing.T) {
 				if err := r.stop(); err != nil {
 					t.Error(err)
 				}
-				if calls.Load() != 2 || strings.Contains(log.String(), "without its handler") {
+				if calls.Load() != 2 || strings.Contains(log.String(), "without calling its handler") {
 					t.Errorf("got %d calls, want one after the Nack and one after the redrive, and no false warning:\n%.2000s", calls.Load(), log.String())
 				}
 			})

@@ -174,7 +174,7 @@ func TestSubscriptionThatEndsByItselfEndsRun(t *testing.T) {
 		}
 		err := <-r.done
 		r.cancel()
-		if err == nil || !strings.Contains(err.Error(), "orders/g ended by itself") {
+		if err == nil || !strings.Contains(err.Error(), "orders/g ended unexpectedly") {
 			t.Errorf("Run = %v", err)
 		}
 	})

@@ -183,7 +183,7 @@ func WithConcurrency(n int) SharedOption {
 func WithRateLimit(perSecond float64) SharedOption {
 	return sharedOption{"bus.WithRateLimit", perSecond, func(s *shared) error {
 		if perSecond < 0 || math.IsNaN(perSecond) || math.IsInf(perSecond, 0) {
-			return fmt.Errorf("rate limit is %v, want a positive number of events a second, or 0 for no limit", perSecond)
+			return fmt.Errorf("rate limit is %v, want a positive number of events per second, or 0 for no limit", perSecond)
 		}
 		s.RateLimit = perSecond
 		return nil

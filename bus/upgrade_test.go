@@ -83,7 +83,7 @@ func TestHandlerOfAnOldVersionIsToldTheCurrentType(t *testing.T) {
 	prices := event.NewTopic("prices", priceV2{}).WithUpgrades(event.Upgrade(func(e priceV1) priceV2 { return priceV2{e.Euros * 100} }))
 	b := newBus(t, newMemory(t))
 	bus.Handle(b, prices, "shop", func(context.Context, priceV1) error { return nil })
-	const want = `this old version of "price.changed" is upgraded before it is handled: take bus_test.priceV2`
+	const want = `this old version of "price.changed" is upgraded before it is handled: accept bus_test.priceV2`
 	if err := b.Run(t.Context()); !errors.Is(err, event.ErrUnknownType) || !strings.Contains(err.Error(), want) {
 		t.Errorf("Run = %v, want %s", err, want)
 	}

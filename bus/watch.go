@@ -92,8 +92,8 @@ func (s *subscription) checkForWatchers(opts []SubscribeOption) {
 	for _, o := range opts {
 		name, _ := o.setting()
 		if _, missed := o.(missedOption); !missed && !slices.Contains([]string{"bus.WithDecoder", "bus.WithIgnoreUnknown", "bus.WithAnyOrder"}, name) {
-			s.errs = append(s.errs, fmt.Errorf("bus.Watch takes only the options bus.OnMissed, bus.WithDecoder, bus.WithIgnoreUnknown and bus.WithAnyOrder: "+
-				"remove %s, or its key in the configuration file", cmp.Or(name, "the other one")))
+			s.errs = append(s.errs, fmt.Errorf("bus.Watch accepts only the options bus.OnMissed, bus.WithDecoder, bus.WithIgnoreUnknown "+
+				"and bus.WithAnyOrder: remove %s, or its setting in the config file", cmp.Or(name, "the other option")))
 		}
 	}
 }
@@ -123,12 +123,12 @@ func (s *subscription) becomeCopier(b *Bus) {
 	}
 	if s.Settings.Inbox == nil {
 		s.beginning = BeginWithOldest // so that there is one error
-		s.errs = append(s.errs, errors.New("bus.Watch needs a database, through which each process gets the events: "+
-			"add the key inbox to the configuration file, or use bus.WithInbox"))
+		s.errs = append(s.errs, errors.New("bus.Watch needs a database to distribute events to every process: add the inbox setting to "+
+			"the config file, or use bus.WithInbox"))
 	}
 	if b.config.source == "" && b.transport.Broker() == nil {
-		s.errs = append(s.errs, errors.New("bus.Watch needs the name of the service, because each service has its own group: "+
-			"add the key service to the configuration file, or use bus.WithSource"))
+		s.errs = append(s.errs, errors.New("bus.Watch needs the name of the service, because each service has its own group: add the "+
+			"service setting to the config file, or use bus.WithSource"))
 	}
 }
 

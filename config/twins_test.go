@@ -78,7 +78,7 @@ outboxes: {eu: {database: eu}, us: {database: us}}
 		}
 		ctx, stop := context.WithTimeout(t.Context(), time.Minute)
 		defer stop()
-		if err := s.Bus().Run(ctx); !strings.Contains(fmt.Sprint(err), `schedule "report" gives the same ids on the outboxes eu and us`) {
+		if err := s.Bus().Run(ctx); !strings.Contains(fmt.Sprint(err), `schedule "report" produces the same IDs in outboxes eu and us`) {
 			t.Errorf("Run returns %v", err)
 		}
 	})

@@ -46,13 +46,13 @@ func (t *Topic) cqrsHeaders(wire string, e Event) map[string]string {
 	if d == nil {
 		return headers
 	}
-	err := errors.New("the topic is encrypted, and headers are not")
+	err := errors.New("the topic is encrypted, but headers would not be")
 	if t.keys == nil {
 		err = d.addHeaders(headers, e, t.Codec(t.types[wire]))
 	}
 	if err != nil {
 		d.warned.Do(func() {
-			slog.Warn("events lack the headers of their cqrs marshaler", "topic", t.name, "type", wire, "error", err)
+			slog.Warn("events are sent without the headers of their cqrs marshaler", "topic", t.name, "type", wire, "error", err)
 		})
 	}
 	return headers
@@ -80,7 +80,7 @@ func (d *decorator) addHeaders(headers map[string]string, e Event, codec Codec) 
 			continue
 		}
 		if codec.Unmarshal(msg.Payload, reflect.New(value.Type()).Interface()) != nil {
-			return errors.New("the topic's codec cannot read the marshaler's payload, so headers such as a compression would not be true")
+			return errors.New("the topic's codec cannot read the marshaler's payload, so headers that describe it, such as its compression, would be wrong")
 		}
 		for key, text := range msg.Metadata {
 			if key != metadata.CQRSName && !strings.HasPrefix(key, "ce_") {

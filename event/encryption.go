@@ -126,7 +126,7 @@ func keyError(operation string, err error) error {
 	return Unavailable(Disclose(errors.New("event: " + operation + ": " + err.Error())))
 }
 
-var errNoKeys = errors.New("the topic has no keys: add it under encryption in the configuration file, or pass keys to Topic.WithEncryption")
+var errNoKeys = errors.New("the topic has no keys: add it under encryption in the config file, or pass keys to Topic.WithEncryption")
 
 type noKeys struct{}
 

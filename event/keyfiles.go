@@ -80,7 +80,7 @@ func (k *keyFiles) Current(context.Context) (string, error) {
 		}
 	}
 	// The content may be a key, so the error does not quote it.
-	return "", fmt.Errorf("%s does not name a key: write one of %q into it", filepath.Join(k.dir, currentFile), names)
+	return "", fmt.Errorf("%s does not contain the name of an encryption key: write one of %q into it", filepath.Join(k.dir, currentFile), names)
 }
 
 func keyName(file string) string { return strings.TrimSuffix(strings.TrimSuffix(file, ".txt"), ".key") }

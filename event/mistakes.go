@@ -34,8 +34,8 @@ func (t *Topic) Warnings() []string {
 func (internals) Advice(t *Topic) (all []string) {
 	for _, wire := range t.order {
 		if _, proto := t.types[wire].MethodByName("ProtoReflect"); proto && len(t.codecs) == 1 {
-			all = append(all, t.types[wire].String()+" is a protobuf message, and encoding/json writes it in a form of its own: "+
-				"call WithCodec(protoevent.Codec{}) on the topic, or WithCodec(event.JSON{}) if it has such events in JSON already")
+			all = append(all, t.types[wire].String()+" is a protobuf message, and encoding/json does not use protobuf's JSON format: "+
+				"call WithCodec(protoevent.Codec{}) on the topic, or WithCodec(event.JSON{}) if it already contains such events in JSON")
 		}
 	}
 	return all

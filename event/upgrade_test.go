@@ -85,7 +85,7 @@ func TestIncompleteUpgradesAreRefused(t *testing.T) {
 		"two for one version":   {[]event.UpgradeStep{toCents, toCurrency, toCents}, "two upgrades"},
 		"from the current type": {[]event.UpgradeStep{event.Upgrade(func(p price) price { return p })}, "schema version \"2\" of the current"},
 		"no function":           {[]event.UpgradeStep{event.Upgrade[priceV0, price](nil)}, "want a function"},
-		"a circle": {[]event.UpgradeStep{
+		"a cycle": {[]event.UpgradeStep{
 			toCents, event.Upgrade(func(priceV1) priceV0 { return priceV0{} }),
 		}, "circle"},
 	} {

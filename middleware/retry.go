@@ -46,7 +46,7 @@ func (p RetryPolicy) validate() error {
 		errs = append(errs, fmt.Errorf("max attempts is %d, want at least 1", p.MaxAttempts))
 	}
 	if p.InitialDelay < 0 || p.MaxDelay < p.InitialDelay {
-		errs = append(errs, fmt.Errorf("delays are %v to %v, want zero or more and the longest no less than the first",
+		errs = append(errs, fmt.Errorf("delays are %v to %v, want zero or more, with the maximum at least the initial delay",
 			p.InitialDelay, p.MaxDelay))
 	}
 	if !(p.Multiplier >= 1) || math.IsInf(p.Multiplier, 0) {

@@ -85,7 +85,7 @@ func (n newcomer) wantNoWarning(log string) {
 func TestOnlyANewSagaWarnsOfItsBacklog(t *testing.T) {
 	asNewcomer(t, func(n newcomer) {
 		broker := n.broker("old")
-		wantText(n.T, n.mustRun(broker), "new saga handles earlier events", "topic=starts", "lag=1", "begin_with: new")
+		wantText(n.T, n.mustRun(broker), "new saga is handling earlier events", "topic=starts", "lag=1", "begin_with: new")
 		n.publish(broker, "later")
 		n.wantNoWarning(n.mustRun(broker))
 		must(n.T, hasLog(n.db, "old, later"))
@@ -109,7 +109,7 @@ func TestGroupWithoutItsPositionSkipsNothing(t *testing.T) {
 		await.Virtual(time.Hour)
 		n.mustRun(n.broker(), withNew)
 		n.publish(forgetful, "later")
-		wantText(n.T, n.mustRun(forgetful, withNew), "group gets events from before its beginning")
+		wantText(n.T, n.mustRun(forgetful, withNew), "group is receiving events from before its starting position")
 		must(n.T, hasLog(n.db, "old, later"))
 	})
 }

@@ -79,7 +79,7 @@ func TestAnIDWithoutAChecksumThatIsRecordedAgainIsUnknown(t *testing.T) {
 		s.Applied("a1")
 		s.Exec(`UPDATE seambus_inbox SET checksum = 0`)
 		recordAgain(s, "a1")
-		s.Want("unknown Unknown=1", "recorded after the group had handled its id")
+		s.Want("unknown Unknown=1", "recorded after the group had handled its ID")
 		wantTrace(s, "a1", fate.Unknown)
 		s.Repair(verifytest.Signed, "unknown Unknown=1")
 		s.Repair(outOfOrder, "unknown Unknown=1 Repaired=1")
@@ -148,7 +148,7 @@ func addTwin(s *verifytest.Scene, d dialecttest.Database, set string, args ...an
 // Both rows are older than the group's record, as those of one schedule on two outboxes are.
 func TestTwoEventsUnderOneIDAreNotBothApplied(t *testing.T) {
 	t.Parallel()
-	for name, set := range map[string]string{"other key": `partition_key = 'b'`, "other content": `payload = '{"ID":"a1" }'`} {
+	for name, set := range map[string]string{"other key": `partition_key = 'b'`, "different content": `payload = '{"ID":"a1" }'`} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			dialecttest.Each(t, func(t *testing.T, d dialecttest.Database) {
@@ -263,7 +263,7 @@ func TestAnEventWhoseIDBelongsToADeadLetterOfAnotherKeyIsUnknown(t *testing.T) {
 		s.Publish("x1")
 		s.Await(`SELECT state FROM seambus_parked`, "dead")
 		setRow(s, "x1", `partition_key = 'b'`)
-		s.Want("unknown Unknown=1", "an event of another key with its id")
+		s.Want("unknown Unknown=1", "an event with the same ID and another key")
 	})
 }
 

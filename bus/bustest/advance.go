@@ -86,7 +86,7 @@ func (w *databases) nextDue(ctx context.Context, end time.Time, patience time.Du
 		}
 		for _, s := range schedules {
 			if !s.Next.IsZero() && w.now().Sub(s.Next) > patience {
-				return time.Time{}, fmt.Errorf("schedule %q was due at %v, and has no event: declare it on Kit.Outbox", s.Name, s.Next)
+				return time.Time{}, fmt.Errorf("schedule %q was due at %v but recorded no event: declare it on Kit.Outbox", s.Name, s.Next)
 			}
 			if !s.Next.IsZero() {
 				consider(s.Next)

@@ -38,7 +38,7 @@ func TestContractGate(t *testing.T) {
 		var tb fakeTB
 		return tb.run(func() { bustest.Contract(&tb, dir, event.NewTopic("payments", example)) })
 	}
-	wantSaid(t, check("0", paid{}), `has no contract of topic "payments"`, "SEAMBUS_UPDATE_CONTRACTS=1")
+	wantSaid(t, check("0", paid{}), `has no contract for topic "payments"`, "SEAMBUS_UPDATE_CONTRACTS=1")
 	wantSaid(t, check("1", paid{}))
 	wantSaid(t, check("0", paid{}))
 	wantSaid(t, check("0", paidLater{}), "out of date")
@@ -59,7 +59,7 @@ func TestContractGate(t *testing.T) {
 	t.Run("an empty directory", func(t *testing.T) {
 		t.Setenv(bustest.UpdateContracts, "0")
 		var tb fakeTB
-		wantSaid(t, tb.run(func() { bustest.Contract(&tb, t.TempDir(), event.NewTopic("payments", paid{})) }), `has no contract of topic "payments"`)
+		wantSaid(t, tb.run(func() { bustest.Contract(&tb, t.TempDir(), event.NewTopic("payments", paid{})) }), `has no contract for topic "payments"`)
 	})
 	t.Run("two topics of one name", func(t *testing.T) {
 		var tb fakeTB

@@ -35,7 +35,7 @@ func EveryOrder(t *testing.T, scenario func(t *testing.T, k *Kit), opts ...Optio
 	runs, overlaps := 0, 0
 	for plans := [][]step{nil}; len(plans) > 0; runs++ {
 		if runs+len(plans) > maxOrders {
-			t.Fatalf("bustest: the scenario has more than %d orders: use fewer events, or call Settle between those that need not race", maxOrders)
+			t.Fatalf("bustest: the scenario has more than %d delivery orders: use fewer events, or call Settle between those that need not race", maxOrders)
 		}
 		o := &order{plan: plans[0]}
 		passed := t.Run(fmt.Sprint("order ", runs+1), func(t *testing.T) {
@@ -49,9 +49,9 @@ func EveryOrder(t *testing.T, scenario func(t *testing.T, k *Kit), opts ...Optio
 		case !passed:
 			t.Fatalf("bustest: the scenario fails with this order of deliveries:\n%s", o)
 		case o.kit == nil:
-			t.Fatal("bustest: each order is found by an earlier run, so -run cannot select one: select the whole test")
+			t.Fatal("bustest: -run cannot select a single delivery order, because each is discovered by an earlier run: select the whole test")
 		case len(o.taken) < len(o.plan) || o.strayed:
-			t.Fatalf("bustest: the scenario does not do the same in each run: it could not repeat\n%s", describeSteps(o.plan))
+			t.Fatalf("bustest: the scenario is not deterministic: it could not repeat\n%s", describeSteps(o.plan))
 		}
 		if o.overlapped {
 			overlaps++
@@ -59,7 +59,7 @@ func EveryOrder(t *testing.T, scenario func(t *testing.T, k *Kit), opts ...Optio
 		plans = append(plans[1:], o.others...)
 	}
 	if configure(opts).server == nil {
-		t.Logf("bustest: %d orders; none at the same time, because SQLite runs one transaction at a time: use WithDatabase to find lost updates", runs)
+		t.Logf("bustest: %d orders; none with concurrent deliveries, because SQLite runs one transaction at a time: use WithDatabase to find lost updates", runs)
 	} else {
 		t.Logf("bustest: %d orders, %d of them with two deliveries at the same time", runs, overlaps)
 	}
@@ -78,7 +78,7 @@ func describeSteps(steps []step) string {
 	lines := make([]string, len(steps))
 	for i, s := range steps {
 		if lines[i] = fmt.Sprintf("%3d. %s", i+1, s.first); s.second != nil {
-			lines[i] += fmt.Sprintf("\n     at the same time, before that commits: %s", s.second)
+			lines[i] += fmt.Sprintf("\n     concurrently, before that commits: %s", s.second)
 		}
 	}
 	return strings.Join(lines, "\n")

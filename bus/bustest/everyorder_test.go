@@ -171,7 +171,7 @@ func TestRacyCheckoutFailsAndTheOrderIsShown(t *testing.T) {
 	onEachServer(t, func(t *testing.T, database []bustest.Option) {
 		wantSaid(t, failure(t, func() { bustest.EveryOrder(t, checkout(""), database...) }),
 			"recorded of type order.shipped: 0, want 1", "fails with this order of deliveries",
-			"1. payments note key=7 group=checkout", "at the same time, before that commits: stock note key=7 group=checkout")
+			"1. payments note key=7 group=checkout", "concurrently, before that commits: stock note key=7 group=checkout")
 	})
 }
 
@@ -218,7 +218,7 @@ func TestEveryOrderReportsAScenarioThatChanges(t *testing.T) {
 			}
 			runs++
 		})
-	}), "does not do the same in each run", "1. stock note key=8 group=shop")
+	}), "is not deterministic", "1. stock note key=8 group=shop")
 }
 
 func TestKitDropsItsDatabasesAndSurvivesACrashOnAServer(t *testing.T) {
@@ -252,6 +252,6 @@ func TestMistakesWithADatabaseAreNamed(t *testing.T) {
 	}
 	try(t, "sqlite", "", "the data source name is empty")
 	try(t, "oracle", "x", "forgotten import")
-	try(t, "sqlite", ":memory:", "for SQLite leave the option out")
+	try(t, "sqlite", ":memory:", "omit the option to use SQLite")
 	synctest.Test(t, func(t *testing.T) { try(t, "sqlite", ":memory:", "remove synctest.Test") })
 }

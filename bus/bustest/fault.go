@@ -87,7 +87,7 @@ func (k *Kit) ExpireLease(key string) {
 	if slices.ContainsFunc(k.replays.all(), func(s *subscriber) bool { return s.replay.Interrupt(key) }) {
 		return
 	}
-	k.tb.Errorf("bustest: expire the lease of key %q: no handler is working on a message with this key", key)
+	k.tb.Errorf("bustest: expire the lease of key %q: no handler is processing a message with this key", key)
 }
 
 func (f *faults) fail(list *[]countdown, nth int, err error) {

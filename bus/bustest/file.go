@@ -62,7 +62,7 @@ func (k *Kit) openFile(busOpts []bus.Option, boxOpts []outbox.Option) error {
 		return err
 	}
 	if k.cfg.noInbox && cfg.Inbox != nil {
-		return fmt.Errorf("WithoutInbox contradicts the key inbox in %s: remove one of them", k.cfg.file.path)
+		return fmt.Errorf("WithoutInbox conflicts with the inbox setting in %s: remove one of them", k.cfg.file.path)
 	}
 	names := outboxNames(cfg)
 	for _, name := range names { // the kit's databases have only tables with the default prefix

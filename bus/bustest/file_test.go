@@ -201,7 +201,7 @@ func TestFileAndCodeOverrideEachOtherAsInAService(t *testing.T) {
 		}
 	})
 	tb := &fakeTB{TB: t}
-	wantSaid(t, tb.run(func() { bustest.New(tb, bustest.WithoutInbox(), bustest.WithConfig(saved(t, stores))) }), "WithoutInbox contradicts the key inbox")
+	wantSaid(t, tb.run(func() { bustest.New(tb, bustest.WithoutInbox(), bustest.WithConfig(saved(t, stores))) }), "WithoutInbox conflicts with the inbox setting")
 	tb = &fakeTB{TB: t}
 	wantSaid(t, tb.run(func() { bustest.New(tb).Stack() }), "Stack needs the service's file")
 }

@@ -93,7 +93,7 @@ func TestAssertionsSayWhatDidHappen(t *testing.T) {
 	})
 	wantSaid(t, said, "handled: 0, want 1\n  nothing was handled",
 		"handled of type order.placed with key 7: 1, want 2\n  handled in all:\n    orders order.placed key=",
-		"handled with key 8: ids [b], want [a]", `no handler is working on a message with this key`)
+		"handled with key 8: ids [b], want [a]", `no handler is processing a message with this key`)
 	if n := strings.Count(said, "want 1\n"); n != 1 {
 		t.Errorf("a wish that was fulfilled was complained about:\n%s", said)
 	}
@@ -128,11 +128,11 @@ func TestSettleSaysWhatIsLeft(t *testing.T) {
 		test func(tb testing.TB)
 		says []string
 	}{
-		"nothing runs": {func(tb testing.TB) {
+		"nothing is running": {func(tb testing.TB) {
 			k := bustest.New(tb)
 			k.Record(orders, placed{OrderID: 1}, placed{OrderID: 2})
 			k.Settle()
-		}, []string{"nothing runs: call Start first", "outbox 1 has 2 rows to publish"}},
+		}, []string{"nothing is running: call Start first", "outbox 1 has 2 rows to publish"}},
 		"a handler hangs": {func(tb testing.TB) {
 			k := fulfilling(tb, func(ctx context.Context, _ placed) error {
 				<-ctx.Done()
@@ -146,7 +146,7 @@ func TestSettleSaysWhatIsLeft(t *testing.T) {
 				bustest.WithPatience(time.Hour))
 			k.Record(orders, placed{OrderID: 7, ID: "e-1"})
 			k.Settle()
-		}, []string{"not within 1h0m0s", "wait for a retry", `id=e-1 attempt=1 error="closed"`}},
+		}, []string{"not within 1h0m0s", "waiting for a retry", `id=e-1 attempt=1 error="closed"`}},
 		"a process has ended": {func(tb testing.TB) {
 			k := bustest.New(tb)
 			k.Run(func(context.Context) error { return errors.New("no licence") })
@@ -165,7 +165,7 @@ func TestSettleSaysWhatIsLeft(t *testing.T) {
 		"a process is done": {func(tb testing.TB) {
 			bustest.New(tb).Run(func(context.Context) error { return nil })
 			synctest.Wait()
-		}, []string{"a process ended by itself"}},
+		}, []string{"a process exited unexpectedly"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -192,7 +192,7 @@ func TestWrongUseFailsTheTestWithTheReason(t *testing.T) {
 		}, `"order.shipped" is neither handled nor ignored`},
 		"record":  {func(tb testing.TB) { bustest.New(tb).Record(orders, placed{ID: strings.Repeat("x", 300)}) }, "id has 300 bytes"},
 		"publish": {func(tb testing.TB) { bustest.New(tb).Publish(orders, placed{ID: strings.Repeat("x", 300)}) }, "id has 300 bytes"},
-		"point":   {func(tb testing.TB) { bustest.New(tb).CrashAt("handeled") }, `crash at "handeled": the points are ["recorded" `},
+		"point":   {func(tb testing.TB) { bustest.New(tb).CrashAt("handeled") }, `crash at "handeled": the valid points are ["recorded" `},
 		"do":      {func(tb testing.TB) { bustest.New(tb).Do(func(context.Context) error { return errors.New("boom") }) }, "boom"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -229,7 +229,7 @@ func TestStopSaysThatAProcessDoesNotEnd(t *testing.T) {
 				return nil
 			})
 			<-runs
-		}), "stop: a process ignores the end of its context, for 10ms")
+		}), "stop: a process is still running 10ms after its context was canceled")
 		close(release)
 	})
 }

@@ -200,7 +200,7 @@ func (k *Kit) live(fn func(ctx context.Context) error, w *watchers) bool {
 		return true
 	case err == nil && p.stopping:
 	case err == nil:
-		p.broken = append(p.broken, errors.New("a process ended by itself"))
+		p.broken = append(p.broken, errors.New("a process exited unexpectedly"))
 	default:
 		p.broken = append(p.broken, err)
 	}
@@ -260,7 +260,7 @@ func (k *Kit) Stop() {
 	select {
 	case <-ended:
 	case <-time.After(k.cfg.patience):
-		k.tb.Errorf("bustest: stop: a process ignores the end of its context, for %v", k.cfg.patience)
+		k.tb.Errorf("bustest: stop: a process is still running %v after its context was canceled", k.cfg.patience)
 	}
 	p.mu.Lock()
 	broken := p.broken
@@ -290,7 +290,7 @@ func (k *Kit) Crash() {
 func (k *Kit) CrashAt(p Point) {
 	k.tb.Helper()
 	if all := append(allPoints(), Called); !slices.Contains(all, p) {
-		k.tb.Errorf("bustest: crash at %q: the points are %q", p, all)
+		k.tb.Errorf("bustest: crash at %q: the valid points are %q", p, all)
 		return
 	}
 	k.faults.crashAt(p)

@@ -86,7 +86,7 @@ func (r *replays) left(ctx context.Context, since time.Time) string {
 		case err != nil && !s.closed(): // a process that has ended may have closed its database
 			return fmt.Sprintf("inbox of group %s: %v", s.group, err)
 		case n > r.countBlocked(s, since):
-			return fmt.Sprintf("%d keys in the inbox of group %s are in a handler, or wait for a retry", n, s.group)
+			return fmt.Sprintf("%d keys in the inbox of group %s are being handled or waiting for a retry", n, s.group)
 		}
 	}
 	return ""

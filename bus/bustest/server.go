@@ -79,7 +79,7 @@ func connect(tb testing.TB, bubble bool, at address) *server {
 		tb.Fatalf("bustest: WithDatabase: %v", err)
 	}
 	if !d.Shared() {
-		tb.Fatalf("bustest: WithDatabase: the database is SQLite, want PostgreSQL, MariaDB or MySQL: for SQLite leave the option out")
+		tb.Fatalf("bustest: WithDatabase: the database is SQLite, want PostgreSQL, MariaDB or MySQL: omit the option to use SQLite")
 	}
 	return &server{address: at, admin: admin, product: d.Name(), sql: serverStatements[d.Name()], prefix: fmt.Sprintf("bustest_%016x_", rand.Uint64())}
 }

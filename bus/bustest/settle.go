@@ -75,7 +75,7 @@ func (k *Kit) wait(describe func(deadline time.Time) string) {
 // databases last, and only until the deadline, because a test may keep the only connection.
 func (k *Kit) left(deadline time.Time) string {
 	if n := k.broker.Held() + k.order.held(); n > 0 {
-		return fmt.Sprintf("%d messages are on their way to a group, in a handler, or wait for a retry", n)
+		return fmt.Sprintf("%d messages are in transit, being handled or waiting for a retry", n)
 	}
 	ctx, cancel := checkUntil(deadline)
 	defer cancel()
@@ -97,7 +97,7 @@ func (w *databases) left(ctx context.Context) string {
 			return fmt.Sprintf("outbox %d: %v (connections in use: %d of %d)", i+1, err, d.db.Stats().InUse, d.db.Stats().MaxOpenConnections)
 		}
 		if n := depth.Pending + depth.Held; n > 0 {
-			return fmt.Sprintf("outbox %d has %d rows to publish, %d of them wait", i+1, n, depth.Held)
+			return fmt.Sprintf("outbox %d has %d rows to publish, %d of them waiting", i+1, n, depth.Held)
 		}
 	}
 	return ""
@@ -111,7 +111,7 @@ func (p *processes) idle() string {
 	case len(p.broken) > 0:
 		return fmt.Sprintf("a process has ended: %v", p.broken[0])
 	case p.count == 0:
-		return "nothing runs: call Start first"
+		return "nothing is running: call Start first"
 	}
 	return ""
 }

@@ -66,12 +66,12 @@ func (k *Kit) unhandledEvents() []unhandled {
 			}
 		}
 		if len(j.groups[e.Topic]) == 0 {
-			add(e, "published, and no handler is registered for its topic")
+			add(e, "published, but no handler is registered for its topic")
 		}
 	}
 	for _, e := range recorded {
 		if !published[e.place()] {
-			add(e, "recorded, and not yet published by a relay")
+			add(e, "recorded, but not yet published by a relay")
 		}
 	}
 	slices.SortStableFunc(all, func(a, b unhandled) int { return a.At.Compare(b.At) })
@@ -85,11 +85,11 @@ func (e Entry) place() place { return place{topic: e.Topic, group: e.Group, id: 
 func whySkipped(became string) string {
 	switch became {
 	case consume.Duplicate:
-		return "skipped as a duplicate: the group has handled its id before"
+		return "skipped as a duplicate: the group has already handled its ID"
 	case consume.Stale:
 		return "skipped as stale: the group has handled a later version of its key"
 	case consume.Held:
-		return "held behind a dead letter of its key, or behind an event that is retried"
+		return "held behind a dead letter with the same key, or behind an event that is being retried"
 	}
 	return "a middleware acknowledged it without calling the handler"
 }
@@ -106,7 +106,7 @@ func (j *journal) whyNotCalled(e Entry) string {
 	if slices.ContainsFunc(j.acked, at) {
 		return "acknowledged without an attempt: the subscription ignores its type"
 	}
-	return "published, and not yet delivered"
+	return "published, but not yet delivered"
 }
 
 // why returns a line for each selected event that was not handled, with the reason. If all were

@@ -45,7 +45,7 @@ func TestFailureSaysWhyAnEventWasNotHandled(t *testing.T) {
 			k.Record(orders, placed{OrderID: 7, ID: "a"})
 			k.Settle()
 			k.Handled().Want(2)
-		}, "id=a: skipped as a duplicate: the group has handled its id before"},
+		}, "id=a: skipped as a duplicate: the group has already handled its ID"},
 		"stale": {func(tb testing.TB) {
 			k := fulfilling(tb, done)
 			k.Record(orders, placed{OrderID: 7, N: 2, ID: "new"})
@@ -70,12 +70,12 @@ func TestFailureSaysWhyAnEventWasNotHandled(t *testing.T) {
 			k.Publish(other, placed{OrderID: 7, ID: "a"})
 			synctest.Wait()
 			k.Handled().Want(1)
-		}, "elsewhere order.placed key=7 id=a: published, and no handler is registered for its topic"},
+		}, "elsewhere order.placed key=7 id=a: published, but no handler is registered for its topic"},
 		"not published": {func(tb testing.TB) {
 			k := bustest.New(tb)
 			k.Record(orders, placed{OrderID: 7, ID: "a"})
 			k.Handled().Group("fulfillment").Want(1)
-		}, "id=a: recorded, and not yet published by a relay"},
+		}, "id=a: recorded, but not yet published by a relay"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

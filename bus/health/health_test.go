@@ -61,7 +61,7 @@ func ask(t *testing.T, h http.Handler, path string, want int) (body, []string) {
 }
 
 // late matches a check that has missed its deadline, whether or not it has returned.
-var late = regexp.MustCompile(`no answer in time|deadline exceeded`)
+var late = regexp.MustCompile(`health check timed out|deadline exceeded`)
 
 // patient repeats a request as long as a component does not answer in time. On a busy test machine
 // this can happen although the component works.

@@ -14,7 +14,7 @@ import (
 func TestRemedyOfTheLogPreventsDeadlocksOfCounters(t *testing.T) {
 	t.Parallel()
 	log := countInTwoProcesses(t, "SELECT 1")
-	remedy := regexp.MustCompile(`batches deadlock.* remedy=".*: (SELECT [^"]*)"`).FindStringSubmatch(log)
+	remedy := regexp.MustCompile(`batches are deadlocking.* remedy=".*: (SELECT [^"]*)"`).FindStringSubmatch(log)
 	if remedy == nil {
 		t.Fatalf("the log names no statement against the deadlock:\n%s", log)
 	}

@@ -40,7 +40,7 @@ func (b Bus) Mermaid() string {
 			fmt.Fprintf(&t, "  s%d --> inbox\n", i+1)
 		}
 		if !strings.HasPrefix(s.DeadLetters, "the inbox") {
-			fmt.Fprintf(&t, "  s%d -. gives up .-> d%d[%s]\n", i+1, i+1, label(s.DeadLetters))
+			fmt.Fprintf(&t, "  s%d -. dead-letters .-> d%d[%s]\n", i+1, i+1, label(s.DeadLetters))
 		}
 	}
 	return t.String()

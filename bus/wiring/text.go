@@ -56,7 +56,7 @@ func (b Bus) String() string {
 		line(1, "middleware", strings.Join(s.Middleware, " > "))
 		line(1, "runs", fmt.Sprintf("%d at once, %s each, %d attempts, up to %s apart", s.Concurrency, s.Timeout, s.Attempts, s.LongestDelay))
 		if s.RateLimit > 0 {
-			line(1, "rate limit", fmt.Sprintf("%v events a second for the group", s.RateLimit))
+			line(1, "rate limit", fmt.Sprintf("%v events per second for the group", s.RateLimit))
 		}
 		line(1, "dead letters", "go to "+s.DeadLetters, map[string]string{"hold": "later events of the key wait", "pass": "later events of the key are handled"}[s.OnDead])
 	}

@@ -76,7 +76,7 @@ var fateCases = []fateCase{
 	},
 	{
 		state: fate.IDDeleted, tables: publishedRow + `UPDATE seambus_retentions SET ids = 1000 * @hour / 2`,
-		verify: "its id may be deleted", verifyExit: exitUnknown, swap: "its id may be deleted",
+		verify: "its ID may have been deleted", verifyExit: exitUnknown, swap: "its ID may have been deleted",
 	},
 	{
 		state: fate.BeforeGroup, tables: publishedRow + `UPDATE seambus_retentions SET began_at = @now`, needsVerify: true,
@@ -92,7 +92,7 @@ var fateCases = []fateCase{
 	{
 		state: fate.Unknown, tables: publishedRow + `INSERT INTO seambus_audit (at, who, why, action, grp, topic, partition_key, source, event_id)
 VALUES (@now, 'ada', 'test', 'forget', '@group', '', 'k', '', '')`,
-		verify: "forget ids", verifyExit: exitUnknown, kept: true, swap: "forget ids",
+		verify: "deleted IDs", verifyExit: exitUnknown, kept: true, swap: "deleted IDs",
 	},
 }
 

@@ -146,7 +146,7 @@ func TestANameThatOnlyTheBrokerKnowsExists(t *testing.T) {
 func TestAStartShowsTheLinesThatCreateNeeds(t *testing.T) {
 	onEachBroker(t, func(t *testing.T, broker, text string) {
 		text = withQueues(broker, text, "orders/checkout")
-		lines := regexp.MustCompile(`under its key (\w+):\n(.*)`)
+		lines := regexp.MustCompile(`under its (\w+) setting:\n(.*)`)
 		if broker == "sqs" { // without SNS the lines name the queues, which create then makes
 			lines = regexp.MustCompile(`(queues): \{(\S+): \{}}`)
 		}

@@ -316,7 +316,7 @@ func TestStartNamesWhatLacksAPromise(t *testing.T) {
 		await.Virtual(time.Second)
 		for text, want := range map[string]bool{
 			"losses are unknown": true, `dinner\"" problem="a deadline`: true, `dishes\"" problem="bus.OnMissed`: true, "add an inbox": false,
-			"may come in any order": !k.ordered, `dinner\"" problem="its steps`: !k.ordered, "an older event": !k.ordered,
+			"may be handled out of order": !k.ordered, `dinner\"" problem="its steps`: !k.ordered, "an older event": !k.ordered,
 		} {
 			if n := strings.Count(log.String(), text); n > 1 || (n == 1) != want {
 				t.Errorf("the log has %q %d times:\n%s", text, n, &log)

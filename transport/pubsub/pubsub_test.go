@@ -88,7 +88,7 @@ func TestBusGetsNoPromiseOfOrderByDefault(t *testing.T) {
 		bus.Handle(b, meals, "waiters", func(context.Context, MealReady) error { return nil })
 		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 		defer cancel()
-		wmtest.Says(t, b.Run(ctx), "does not keep the order", "bus.WithAnyOrder")
+		wmtest.Says(t, b.Run(ctx), "does not preserve ordering", "bus.WithAnyOrder")
 	})
 }
 

@@ -158,7 +158,7 @@ func TestConfigurationProblemsAreReported(t *testing.T) {
 	}
 	_, err := config.Parse("seambus.yaml", []byte("version: 1\ntransport: sqs\nsubscriptions: {orders/a: {}, orders/b: {}}\n"),
 		config.WithEnvironment(nil), config.WithDrivers(sqs.Driver))
-	if err == nil || !strings.Contains(err.Error(), `seambus.yaml:3: subscriptions.orders/b: is one group too many: transport "sqs" supports 1`) {
+	if err == nil || !strings.Contains(err.Error(), `seambus.yaml:3: subscriptions.orders/b: too many groups: transport "sqs" supports 1`) {
 		t.Error(err)
 	}
 	const partly = "version: 1\ntransport: {sqs: {fanout: sns, fanout_topics: [stock]}}\nsubscriptions: {orders/a: {}, orders/b: {}}\n"

@@ -184,14 +184,14 @@ func (l *calls) deadlocked(events int, places int64) {
 	now, log := time.Now(), l.log().With("remedy", l.remedy("sort each batch by the rows that it changes"))
 	if !now.Before(l.serialUntil) {
 		l.serialUntil, l.aloneFor = now.Add(serialFor), 0
-		log.Warn("batches deadlock, handling one at a time", "for", serialFor)
+		log.Warn("batches are deadlocking, handling one batch at a time", "for", serialFor)
 	}
 	// If the batch was the only call, the other side is in another process or subscription, and only
 	// single events avoid it.
 	if places == l.all() && !now.Before(l.aloneUntil) {
 		l.aloneFor = min(max(2*l.aloneFor, aloneMin), serialFor)
 		l.aloneUntil, l.serialUntil = now.Add(l.aloneFor), now.Add(l.aloneFor+serialFor)
-		log.Warn("batches deadlock, handling single events", "for", l.aloneFor)
+		log.Warn("batches are deadlocking, handling single events", "for", l.aloneFor)
 	}
 }
 
@@ -214,7 +214,7 @@ func (l *calls) slowDown() {
 	ran := min(before, l.running.Load()+1) // with the call that has lost
 	l.limit.Store(max(1, ran/2))
 	if before == l.all() {
-		l.log().Warn("handlers deadlock, running fewer at once", "calls", l.limit.Load(), "remedy", l.remedy("lock rows in a fixed order"))
+		l.log().Warn("handlers are deadlocking, reducing concurrency", "calls", l.limit.Load(), "remedy", l.remedy("lock rows in a fixed order"))
 	}
 	if l.calm == nil {
 		l.calm = time.AfterFunc(calmFor, l.speedUp)
@@ -235,7 +235,7 @@ func (l *calls) speedUp() {
 	if l.limit.Load() < l.all() {
 		l.calm.Reset(calmFor)
 	} else {
-		l.log().Info("deadlocks have ended, running all handlers again")
+		l.log().Info("deadlocks have stopped, restoring full concurrency")
 	}
 }
 

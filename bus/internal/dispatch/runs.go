@@ -59,7 +59,7 @@ func (r *runs) keep(running, live context.Context, db consume.Database) {
 		cancel()
 		stored()
 		if failed = err != nil; failed {
-			r.log.DebugContext(live, "run not renewed", "error", err)
+			r.log.DebugContext(live, "run renewal failed", "error", err)
 		}
 		renew := time.After(pause - mathrand.N(pause/8)) // subscriptions that renew together would each open a connection
 		if r.hints.SkipsRenewal() {
@@ -98,7 +98,7 @@ func (r *runs) look(ctx context.Context) error {
 	r.known = expired
 	if len(expired) > 1 && time.Since(r.found) < watchFor {
 		if r.crashed.Swap(&latest) == nil {
-			r.log.InfoContext(ctx, "a process has ended without a stop, looking for an event that kills it")
+			r.log.InfoContext(ctx, "a process exited without shutting down, checking whether an event crashed it")
 		}
 		return nil
 	}

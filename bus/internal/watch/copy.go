@@ -93,7 +93,7 @@ func (fs *Feeds) Tend(ctx context.Context) {
 		}
 		swept = time.Now()
 		if err := fs.store.Sweep(ctx); err != nil && ctx.Err() == nil {
-			fs.log.WarnContext(ctx, "old copies for watchers not deleted", "error", errtext.Clean(err))
+			fs.log.WarnContext(ctx, "cleanup of event copies for watchers failed", "error", errtext.Clean(err))
 		}
 	}
 }

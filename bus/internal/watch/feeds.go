@@ -95,7 +95,7 @@ type Feed struct {
 func Open(ctx context.Context, db *sql.DB, migrate bool, log *slog.Logger, incidents func() []transport.Incident) (*Feeds, error) {
 	store, err := watchstore.Open(ctx, db, migrate)
 	if err != nil {
-		return nil, fmt.Errorf("watchers need the tables seambus_watch and seambus_watch_ends: list the topics under the key watch "+
+		return nil, fmt.Errorf("watchers need the tables seambus_watch and seambus_watch_ends: list the topics under the watch setting "+
 			"and run `seambus migrate up`, or run it with --set watch: %w", err)
 	}
 	hints := hint.Open(ctx, db, "seambus_watch", dbpool.Patience, func() *slog.Logger { return log })
@@ -139,7 +139,7 @@ func (fs *Feeds) Start(ctx context.Context) {
 	fs.running.Go(func() { fs.hints.Listen(ctx, hint.Source{}, fs.hinted) })
 }
 
-var errIgnoresContext = errors.New("a watcher ignores its cancelled context")
+var errIgnoresContext = errors.New("a watcher ignores its canceled context")
 
 // Wait waits for the watchers after the context of Start has ended, at most until ctx ends.
 func (fs *Feeds) Wait(ctx context.Context) error {

@@ -51,7 +51,7 @@ func (f *Feed) read(ctx context.Context) {
 		page, err := f.of.store.Read(ctx, f.name, f.position)
 		if err != nil {
 			if !failing && ctx.Err() == nil {
-				f.log.WarnContext(ctx, "watchers cannot read events, trying again", "error", errtext.Clean(err))
+				f.log.WarnContext(ctx, "watchers cannot read events, retrying", "error", errtext.Clean(err))
 			}
 			failing = true
 			clock.Sleep(ctx, retryPause)
@@ -148,7 +148,7 @@ func (f *Feed) begin(env *event.Envelope) *consume.Timer {
 }
 
 func (f *Feed) logOverdue(env *event.Envelope, _ int) {
-	f.log.Error("watcher does not return", "event_id", env.ID, "type", env.Type, "key", env.PartitionKey, "after", f.Limit)
+	f.log.Error("watcher has not returned", "event_id", env.ID, "type", env.Type, "key", env.PartitionKey, "after", f.Limit)
 }
 
 // note tells the monitor whether an event has reached its watchers. Other types may have other watchers, so
@@ -217,7 +217,7 @@ func (f *Feed) waitsForOutage(ctx context.Context, err error, env *event.Envelop
 	}
 	if f.outageSince.IsZero() {
 		f.outageSince = time.Now()
-		f.log.WarnContext(ctx, "watchers cannot decode events, trying again", "error", describe(err, env))
+		f.log.WarnContext(ctx, "watchers cannot decode events, retrying", "error", describe(err, env))
 	}
 	return time.Since(f.outageSince) < watchstore.Retention
 }

@@ -87,7 +87,7 @@ func TestDecoratorGetsTheFormThatItExpectsOrTheLogSaysWhyNot(t *testing.T) {
 			}
 		}
 	}
-	if n := strings.Count(log.String(), "lack the headers"); n != 2 {
+	if n := strings.Count(log.String(), "without the headers"); n != 2 {
 		t.Errorf("the log has %d warnings, want one for each of two topics:\n%s", n, log)
 	}
 }

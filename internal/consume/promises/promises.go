@@ -30,12 +30,12 @@ func (f Finding) String() string { return f.Subject + ": " + f.Problem + ": " + 
 func Lacking(caps transport.Capabilities, subs ...Subscription) []Finding {
 	var lacks []string
 	if caps.Unordered {
-		lacks = append(lacks, "the events of a key may come in any order, and a late one with a version is stale")
+		lacks = append(lacks, "events with the same key may be handled out of order, and a late versioned event is skipped as stale")
 	}
 	if caps.PlainPubSub {
 		lacks = append(lacks, "a slow event may delay other keys", "the broker's lag and losses are unknown")
 		if !caps.Durable {
-			lacks = append(lacks, "events without an outbox are lost with the process")
+			lacks = append(lacks, "events published without an outbox are lost when the process exits")
 		}
 	}
 	if lacks == nil {
@@ -61,14 +61,14 @@ func (s Subscription) findings(caps transport.Capabilities) (found []Finding) {
 	name := "subscription " + s.Topic + "/" + s.Group
 	saga, watchers := fmt.Sprintf("saga %q", s.Group), fmt.Sprintf("watchers of topic %q", s.Topic)
 	if caps.Unordered {
-		add(s.Holds, name, "on_dead: hold cannot keep later events behind a dead letter", "use a transport with order, or on_dead: pass")
-		add(s.Saga, saga, "its steps may run in another order than their events", "use a transport with order, or let each step accept any order")
-		add(s.Watches, watchers, "an older event may come last", "read the current state in the watcher, or use a transport with order")
+		add(s.Holds, name, "on_dead: hold cannot keep later events behind a dead letter", "use an ordered transport, or on_dead: pass")
+		add(s.Saga, saga, "its steps may run out of order", "use an ordered transport, or make each step accept any order")
+		add(s.Watches, watchers, "an older event may arrive last", "read the current state in the watcher, or use an ordered transport")
 	}
 	if caps.PlainPubSub {
-		add(s.Deadlines, saga, "a deadline may pass while an earlier event waits on the broker", "use a transport that knows its lag, or handle late events")
+		add(s.Deadlines, saga, "a deadline may pass while an earlier event waits on the broker", "use a transport that reports its lag, or handle late events")
 		add(s.Watches, watchers, "bus.OnMissed is not called if the broker loses events", "let cached values expire")
-		add(!s.Inbox, name, "a failing event may stop all other keys until it is given up", "add an inbox")
+		add(!s.Inbox, name, "a failing event may block all other keys until it is dead-lettered", "add an inbox")
 	}
 	return found
 }

@@ -49,19 +49,19 @@ type Answer struct {
 var (
 	byRecord = map[string]Answer{
 		RecordApplied: {State: Applied},
-		RecordDropped: {State: Discarded, Reason: "it came after a later version of its key"},
+		RecordDropped: {State: Discarded, Reason: "it arrived after a later version of its key"},
 		RecordEnded:   {State: Ignored, Reason: "a middleware has dropped it, or it is a dead letter outside the inbox"},
 		RecordErased:  {State: Erased},
 		"discarded":   {State: Discarded},
-		"stale":       {State: Stored, Reason: "it came after a later version of its key"},
+		"stale":       {State: Stored, Reason: "it arrived after a later version of its key"},
 		"dead":        {State: Stored, Reason: "it is a dead letter", Open: true},
-		"held":        {State: Stored, Reason: "it waits behind other events", Open: true},
+		"held":        {State: Stored, Reason: "it is waiting behind other events", Open: true},
 	}
 	byRow = map[string]Answer{
 		"scheduled": {State: NotDue, Open: true},
-		"pending":   {State: Unpublished, Reason: "it waits for the relay", Open: true},
-		"held":      {State: Unpublished, Reason: "it waits for another attempt, or behind an earlier event", Open: true},
-		"failed":    {State: Unpublished, Reason: "the broker has refused it", Open: true},
+		"pending":   {State: Unpublished, Reason: "it is waiting for the relay", Open: true},
+		"held":      {State: Unpublished, Reason: "it is waiting for a retry, or behind an earlier event", Open: true},
+		"failed":    {State: Unpublished, Reason: "the broker rejected it", Open: true},
 		"discarded": {State: Discarded},
 	}
 )
@@ -82,17 +82,17 @@ func Of(f *Facts) Answer {
 		return Answer{State: Retired}
 	case f.Record == RecordTrying && !f.Broker.Has:
 		// A count of attempts does not contain the event, and a restore brings back those of finished events.
-		const why = "the group has tried it, and it gets another attempt if the broker still has it: run `seambus verify`"
+		const why = "the group has attempted it, and will retry if the broker still has it: run `seambus verify`"
 		return Answer{State: Unknown, Kind: f.Record, Reason: why, Open: true}
 	case f.Record != "":
-		return Answer{State: OnItsWay, Kind: f.Record, Reason: "it waits for an attempt", Open: true}
+		return Answer{State: OnItsWay, Kind: f.Record, Reason: "it is waiting for an attempt", Open: true}
 	case g.handling(e.Type).Ignored && (e.Type != "" || e.Row != ""):
 		return Answer{State: Ignored, Reason: "the group ignores its type"}
 	}
 	if a, decided = byRow[e.Row]; decided {
 		a.Kind = e.Row
 		if a.State == NotDue && !e.Due.IsZero() && !e.Due.After(f.Now) {
-			a.State, a.Reason = Unpublished, "it is due, and waits for the relay"
+			a.State, a.Reason = Unpublished, "it is due, and is waiting for the relay"
 		}
 	} else {
 		a = f.infer()
@@ -118,13 +118,13 @@ func (f *Facts) infer() Answer {
 	mayBeIgnored := !e.Recorded.IsZero() && e.Recorded.Before(t.Until)
 	switch {
 	case f.Broker.Has:
-		return Answer{State: OnItsWay, Reason: "it waits on the broker", Open: true}
+		return Answer{State: OnItsWay, Reason: "it is waiting on the broker", Open: true}
 	case open && !g.Paused.IsZero() && e.Published.After(g.Paused):
 		return Answer{State: OnItsWay, Reason: "the group is paused", Open: true}
 	case f.InSnapshot: // the inbox would drop it, and a repair would apply its change twice
 		return Answer{State: Applied, Kind: RecordDropped, Reason: "a backfill's snapshot contains its change"}
 	case g.leftOut(e):
-		return Answer{State: BeforeGroup, Kind: KindLeftOut, Reason: "the group began with new events after it", Open: open}
+		return Answer{State: BeforeGroup, Kind: KindLeftOut, Reason: "the group started after it, and skipped earlier events", Open: open}
 	case mayBeIgnored && e.Published.Before(t.Sure),
 		mayBeIgnored && t.Sure.Equal(t.Until):
 		return Answer{State: Ignored, Reason: "the group ignored its type at that time", Open: open}
@@ -137,12 +137,12 @@ func (f *Facts) infer() Answer {
 	case mayBeIgnored:
 		a.Reason = fmt.Sprintf("the group may still have ignored type %q, or a restore has lost the effect; a repair lets the group handle the event", e.Type)
 	case g.Seen != nil && !g.Seen[e.Type] && (g.Types == nil || g.Decoder || e.Published.Before(g.Began)):
-		a.Reason = fmt.Sprintf("the group has no record of any event of type %q: it may ignore the type, or decode it with other ids", e.Type)
+		a.Reason = fmt.Sprintf("the group has no record of any event of type %q: it may ignore the type, or decode it with other IDs", e.Type)
 		a.Repairable = false
 	case f.Broker.Lacks:
 		a.State, a.Reason = Missing, "neither the broker nor the group has it"
 	default:
-		a.Reason = cmp.Or(f.Broker.Doubt, "the group has no record, and the broker was not asked: run `seambus verify`")
+		a.Reason = cmp.Or(f.Broker.Doubt, "the group has no record, and the broker was not queried: run `seambus verify`")
 	}
 	return a
 }
@@ -168,13 +168,13 @@ func (f *Facts) excuse() (State, string) {
 	case e.Recorded.IsZero():
 		return Unknown, "it is not known when the event was recorded"
 	case e.Recorded.Before(kept):
-		return stateIf(e.Published.Before(kept), IDDeleted), "the event is older than the inbox's retention, so its id may be deleted"
+		return stateIf(e.Published.Before(kept), IDDeleted), "the event is older than the inbox's retention, so its ID may have been deleted"
 	case g.Unlearned && e.Recorded.Before(start):
 		return Unknown, "the event was recorded before the group began, so it may need a backfill: `seambus verify` says whether it was lost"
 	case start.IsZero(), g.served.IsZero() && e.Recorded.Before(start), !g.served.IsZero() && e.Published.Before(start):
 		return stateIf(e.Published.Before(start), BeforeGroup), "the event was recorded before the group began"
 	case !e.Recorded.After(g.Forgotten[""]) || !e.Recorded.After(g.Forgotten[e.Key]):
-		return Unknown, "an operator has made the group forget ids, so the event may have been handled"
+		return Unknown, "an operator has deleted IDs from the group's inbox, so the event may have been handled"
 	case g.OwnLetters:
 		return Unknown, "the group keeps its dead letters outside the inbox: look for the event there"
 	}

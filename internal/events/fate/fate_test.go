@@ -20,7 +20,7 @@ func TestAnswersForAPublishedEventWithoutARecord(t *testing.T) {
 		open, repairable bool
 	}{
 		"lost":                        {func(*Facts) {}, Missing, true, true},
-		"the broker was not asked":    {func(f *Facts) { f.Broker = Broker{} }, Unknown, true, true},
+		"the broker was not queried":  {func(f *Facts) { f.Broker = Broker{} }, Unknown, true, true},
 		"paused":                      {func(f *Facts) { f.Broker, f.Group.Paused = Broker{}, ago(11) }, OnItsWay, true, false},
 		"old":                         {func(f *Facts) { f.Group.Retention = time.Hour }, IDDeleted, false, false},
 		"old, and perhaps waiting":    {func(f *Facts) { f.Group.KeptFrom, f.Broker = now, Broker{} }, IDDeleted, true, false},

@@ -71,7 +71,7 @@ func (f *Facts) reused() (Answer, bool) {
 		own := *f
 		own.Record, own.Reuse = r.DerivedRecord, nil
 		a := Of(&own)
-		a.Reason = strings.TrimPrefix(a.Reason+"; another event has its id, so the group has it as "+r.DerivedID, "; ")
+		a.Reason = strings.TrimPrefix(a.Reason+"; another event has its ID, so the group has it as "+r.DerivedID, "; ")
 		return a, true
 	}
 	if e.differsFrom(r.Key) && !r.hasHad(e.Key) {
@@ -85,18 +85,18 @@ func (f *Facts) reused() (Answer, bool) {
 	}
 	if r.Applied == 0 || r.Recorded == 0 {
 		if e.Twin && !f.derivedID() {
-			const reason = "two outboxes have an event with this id, the group has handled only one, and their contents cannot be compared"
+			const reason = "two outboxes have an event with this ID, the group has handled only one, and their contents cannot be compared"
 			return Answer{State: Unknown, Kind: KindTwin, Reason: reason}, true
 		}
 		afterRetention := r.Retention > 0 && later > r.Retention-clockSkew
-		const reason = "the event was recorded after the group had handled its id, and it is unknown whether both are the same event"
+		const reason = "the event was recorded after the group had handled its ID, and it is unknown whether both are the same event"
 		return Answer{State: Unknown, Kind: KindReused, Reason: reason}, later > clockSkew && !afterRetention && !eventid.Uncounted(r.ID)
 	}
 	if f.derivedID() {
-		const reason = "the group has handled it with other content, and drops this copy"
+		const reason = "the group has handled it with different content, and skips this one as a duplicate"
 		return Answer{State: Applied, Kind: KindChanged, Reason: reason}, r.Applied != r.Recorded
 	}
-	const reason = "the group has handled another event with its id, and drops this one as a copy"
+	const reason = "the group has handled another event with its ID, and skips this one as a duplicate"
 	return Answer{State: Missing, Kind: KindReused, Reason: reason, Open: true}, r.Applied != r.Recorded
 }
 
@@ -110,10 +110,10 @@ func (r *Reuse) hasHad(key string) bool {
 // underOtherKey judges an event whose id the group has for another key.
 func (f *Facts) underOtherKey() Answer {
 	if f.Record != RecordApplied { // a repair can use the id only after that event has taken effect
-		const reason = "the group has stored or discarded an event of another key with its id, and has no record of this one"
+		const reason = "the group has stored or discarded an event with the same ID and another key, and has no record of this one"
 		return Answer{State: Unknown, Reason: reason, Open: true}
 	}
-	reason := fmt.Sprintf("the group has handled its id for key %q, and has no record of the event of key %q", f.Reuse.Key, f.Event.Key)
+	reason := fmt.Sprintf("the group has handled its ID for key %q, and has no record of the event with key %q", f.Reuse.Key, f.Event.Key)
 	return Answer{State: Missing, Kind: KindReused, Reason: reason, Open: true, OtherKey: true}
 }
 

@@ -17,7 +17,7 @@ func TestAnotherEventWithAnAppliedIDIsToldFromACopy(t *testing.T) {
 		later             time.Duration
 		want              fate.State
 	}{
-		"other content":                     {"7-placed", 1, 2, time.Millisecond, fate.Missing},
+		"different content":                 {"7-placed", 1, 2, time.Millisecond, fate.Missing},
 		"other content after the retention": {"7-placed", 1, 2, week, fate.Missing},
 		"same content":                      {"7-placed", 1, 1, time.Hour, fate.Applied},
 		"id of an earlier release":          {"7-placed", 0, 2, time.Hour, fate.Unknown},

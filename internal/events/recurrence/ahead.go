@@ -23,6 +23,6 @@ func (s State) Ahead(now time.Time) bool {
 
 // AheadRemedy says what to do about a schedule that is [State.Ahead]. prefix is that of the tables.
 func AheadRemedy(prefix, source, name string) string {
-	return fmt.Sprintf("if the database's clock is right now, let the schedule begin again: DELETE FROM %soutbox_recurring WHERE source = '%s' AND name = '%s'",
+	return fmt.Sprintf("if the database's clock is now correct, restart the schedule: DELETE FROM %soutbox_recurring WHERE source = '%s' AND name = '%s'",
 		prefix, strings.ReplaceAll(source, "'", "''"), name)
 }

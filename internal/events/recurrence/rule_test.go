@@ -76,8 +76,8 @@ func TestWrongRulesAreRefusedWithTheReason(t *testing.T) {
 		"0 0 * * 8":                 "write minute, hour",
 		"0 , * * *":                 "only a comma",
 		"0 0 30 2 *":                "never due",
-		"TZ=UTC":                    "contains a zone",
-		"CRON_TZ=UTC 0 0 * * *":     "contains a zone",
+		"TZ=UTC":                    "contains a time zone",
+		"CRON_TZ=UTC 0 0 * * *":     "contains a time zone",
 		"@every_start 1h":           "no fixed times",
 		strings.Repeat("1,", 1<<10): "at most 255",
 	} {

@@ -227,7 +227,7 @@ func (o *Owner) stopService(live context.Context, stopServer func()) {
 // wait has a limit, because another caller ends its context only after Run has returned.
 func (o *Owner) awaitCaller(ctx context.Context) {
 	limit := min(callerTime, o.parts.DrainTimeout)
-	o.parts.Log.InfoContext(ctx, "waiting for the context of Run to end", "timeout", limit,
+	o.parts.Log.InfoContext(ctx, "waiting for Run's context to be canceled", "timeout", limit,
 		"remedy", "if the program has nothing to finish, pass the context of signal.NotifyContext")
 	select {
 	case <-ctx.Done():

@@ -88,7 +88,7 @@ func TestChangedCiphertextIsADeadLetterAndPlainEventsAreHandled(t *testing.T) {
 				t.Error(e)
 			}
 		}
-		if strings.Count(log.String(), "plain event on an encrypted topic") != 1 {
+		if strings.Count(log.String(), "unencrypted event on an encrypted topic") != 1 {
 			t.Error(&log)
 		}
 	})

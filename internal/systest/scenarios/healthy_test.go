@@ -91,7 +91,7 @@ subscriptions: {trips/travel: {}, trip-payments/travel: {}, travel-deadlines/tra
 			for _, p := range processes {
 				log := p.logs()
 				if w.broker == pubSub { // it has no order and no lag, and must say so
-					log = regexp.MustCompile(`.* msg="(transport lacks a promise|backlog unknown, deadlines do not wait for it)".*`).ReplaceAllString(log, "")
+					log = regexp.MustCompile(`.* msg="(transport lacks a guarantee|backlog unknown, deadlines do not wait for it)".*`).ReplaceAllString(log, "")
 				}
 				if line := firstFinding(warning, log); line != "" {
 					t.Errorf("process %s has logged %s", p.name, line)

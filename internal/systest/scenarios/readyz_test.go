@@ -11,7 +11,7 @@ import (
 // machine is slow. The answer has no reasons. The log has one when a part begins to have a problem.
 var (
 	foundProblem = regexp.MustCompile(`.* msg="health check found a problem".*`)
-	lateAnswer   = regexp.MustCompile(`found a problem" .* error=".*(no answer in time|context deadline exceeded|i/o timeout|not subscribed yet: .*: no answer)" blocks=`)
+	lateAnswer   = regexp.MustCompile(`found a problem" .* error=".*(health check timed out|context deadline exceeded|i/o timeout|not subscribed yet: .*: no answer)" blocks=`)
 	warning      = regexp.MustCompile(`.* level=(WARN|ERROR).*`)
 )
 
@@ -41,7 +41,7 @@ func TestOnlyALateAnswerToAProbeIsNoFinding(t *testing.T) {
 	t.Parallel()
 	const probe = `time=0 level=WARN msg="health check found a problem" part="transport kafka" `
 	for line, finding := range map[string]bool{
-		probe + `error="no answer in time" blocks=false`:                                   false,
+		probe + `error="health check timed out" blocks=false`:                              false,
 		probe + `error="kafka: no broker answers: context deadline exceeded" blocks=false`: false,
 		probe + `error="kafka: no broker answers: connection refused" blocks=false`:        true,
 		probe + `error="not subscribed yet: broker unavailable: no answer" blocks=false`:   false,
