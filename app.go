@@ -11,27 +11,26 @@ import (
 	"github.com/seambus/seambus/internal/flow/shutdown"
 )
 
-// App is an opened configuration. Register handlers on its Bus, give its Outbox and DB to your own
-// code, and call [App.Serve]. A program without an HTTP server calls [App.Run] instead, and one
-// with another kind of server calls [App.RunWith]. All of them stop in the same way.
+// App is a service opened from a config file. Register handlers on its Bus, pass its Outbox and DB
+// to your own code, and call [App.Serve]. Use [App.Run] instead if you have no HTTP server, or
+// [App.RunWith] for another kind of server. All three shut down in the same way.
 type App struct { //nolint:recvcheck // the documented Run and RunWith are methods of the value
 	*config.Stack
 
 	front *frontend
 }
 
-// Open reads the configuration file, and opens its databases, outboxes, inbox and broker. Pass at
-// least [config.WithDrivers], with the transports that the file may name, and import the driver of
-// your database.
+// Open reads a config file and opens its databases, outboxes, inbox and broker. Pass at least
+// [config.WithDrivers] with the transports that the file may use, and import your database driver.
 //
-// No event is relayed or handled yet. Register the handlers, and then call [App.Serve], which also
-// closes the app. If you return before that, call Close.
+// Open does not start relaying or handling events. Register your handlers and then call
+// [App.Serve], which also closes the app. If you return before that, call Close.
 //
-// Open returns an error if the file is invalid, or if a database does not answer; see [config.Load]
-// and [config.Open].
+// Open returns an error if the file is invalid or a database is unreachable; see [config.Load] and
+// [config.Open].
 //
-// The app logs to [slog.Default] and uses the global providers of OpenTelemetry. To change this,
-// pass [config.WithLogger] or [config.WithTelemetry].
+// By default, the app logs to [slog.Default] and uses the global OpenTelemetry providers. Override
+// them with [config.WithLogger] and [config.WithTelemetry].
 func Open(ctx context.Context, file string, opts ...config.Option) (*App, error) {
 	defaults := []config.Option{
 		config.WithLogger(slog.Default()),

@@ -14,27 +14,28 @@ import (
 	"github.com/seambus/seambus/internal/flow/shutdown"
 )
 
-// Serve runs the bus, and serves handler on address. As in package net/http, ":8080" means all
-// interfaces. Serve itself answers /healthz and /readyz; see [App.Probes]. If handler is nil, it serves
-// only these.
+// Serve runs the bus and serves handler on address. As in net/http, ":8080" listens on all
+// interfaces. Serve adds the /healthz and /readyz endpoints (see [App.Probes]), and serves only
+// those if handler is nil.
 //
-// When ctx ends or the process gets SIGTERM or SIGINT, Serve stops as [App.RunWith] does. Requests
-// and handlers have drain_timeout (30 s), plus five seconds if a probe was ever asked. A second signal
-// ends the process at once. A request that would run longer must watch [App.Stopping].
+// When ctx is canceled or the process receives SIGTERM or SIGINT, Serve shuts down gracefully, as
+// described at [App.RunWith]. Requests and event handlers have drain_timeout (30 seconds by
+// default) to finish, plus five seconds if the app has ever received a probe. Long-running requests
+// must watch [App.Stopping]. A second signal terminates the process immediately.
 //
-// Serve returns nil after a clean stop. In each case the app is closed afterwards.
-//
-// For TLS or your own limits, use [App.ServeWith].
+// Serve returns nil after a clean shutdown, and always closes the app. To configure TLS or server
+// limits, use [App.ServeWith].
 func (a *App) Serve(ctx context.Context, address string, handler http.Handler) error {
 	return a.ServeWith(ctx, &http.Server{Addr: address, Handler: handler}) //nolint:gosec // ServeWith sets the limits
 }
 
-// ServeWith is [App.Serve] with your own server. It wraps the server's Handler, and uses TLS if TLSConfig
-// is set; that must then have the certificate. Do not start or stop the server yourself.
+// ServeWith is like [App.Serve], but uses your own server. It wraps the server's Handler, and
+// serves TLS if TLSConfig is set, in which case TLSConfig must contain the certificate. Do not
+// start or stop the server yourself.
 //
-// By default headers may take 10 seconds, a connection may be idle for 2 minutes, and errors go to the
-// app's logger. IdleTimeout should be longer than that of your load balancer. As in package net/http,
-// ReadTimeout replaces both defaults, and a negative time means no limit.
+// By default, ReadHeaderTimeout is 10 seconds, IdleTimeout is 2 minutes, and errors go to the app's
+// logger. IdleTimeout should be longer than your load balancer's. As in net/http, ReadTimeout
+// replaces both defaults, and a negative duration means no limit.
 func (a *App) ServeWith(ctx context.Context, server *http.Server) error {
 	if server == nil {
 		return errors.Join(errors.New("seambus: server is nil"), a.Close())

@@ -10,53 +10,56 @@ import (
 	"github.com/seambus/seambus/internal/flow/shutdown"
 )
 
-// Run runs the handlers and the relays until ctx ends, or until the process gets SIGTERM or SIGINT.
-// Use it in a program that has no server, or that stops its server itself. It stops as
-// [App.RunWith] does, and returns nil after a clean stop.
+// Run runs the handlers and relays until ctx is canceled or the process receives SIGTERM or SIGINT.
+// Use it in a program that has no server, or that stops its server itself. It shuts down as
+// described at [App.RunWith], and returns nil after a clean shutdown.
 //
-// After a signal, Run also waits until ctx ends, at most for five seconds, so that main does not
-// exit during the last requests of your server. It does not wait for a context that cannot end,
-// such as [context.Background].
+// After a signal, Run also waits up to five seconds for ctx to be canceled, so that main does not
+// exit while your server is finishing its last requests. It skips this wait if ctx can never be
+// canceled, as with [context.Background].
 func (a App) Run(ctx context.Context) error { return a.RunWith(ctx, nil) }
 
-// RunWith runs the bus beside a server of your own, such as a gRPC server. serve must run that
-// server until its context ends, and then finish its requests and return. RunWith blocks, and
-// returns nil after a clean stop. For probes, see [App.Probes].
+// RunWith runs the bus alongside your own server, such as a gRPC server. serve must run that server
+// until its context is canceled, then finish its requests and return. RunWith blocks, and returns
+// nil after a clean shutdown. For health checks, see [App.Probes].
 //
-// The app stops when ctx ends, when the process gets SIGTERM or SIGINT, when serve returns, when the
-// bus fails, or when Close is called:
+// Shutdown begins when ctx is canceled, the process receives SIGTERM or SIGINT, serve returns, the
+// bus fails, or Close is called:
 //
-//  1. No new handler of an event begins, the relays stop, and /readyz fails.
-//  2. If /healthz or /readyz was ever asked, serve goes on for five seconds, or for drain_timeout
-//     if that is shorter. Then its context ends, and so does [App.Stopping].
-//  3. Running handlers and requests have drain_timeout (30 s) more to finish. Then handlers
-//     are cancelled, and have five seconds to return. serve must end its own requests by then.
-//  4. When serve has returned, the watchers end, and the broker and the databases close. Close does not
-//     wait for serve.
+//  1. No new event handlers start, the relays stop, and /readyz fails.
+//  2. If /healthz or /readyz has ever been probed, serve keeps running for five seconds (or
+//     drain_timeout, if shorter) so that traffic can drain. Then its context is canceled and
+//     [App.Stopping] is closed.
+//  3. Running handlers and requests have another drain_timeout (30 seconds by default) to finish.
+//     Handlers are then canceled, and have five seconds to return. serve must end its own
+//     requests by then.
+//  4. Once serve has returned, the watchers stop, and the broker and databases are closed. Close
+//     does not wait for serve.
 //
-// serve may also be a batch job. If it returns nil by itself and the process runs a relay, RunWith
-// waits up to drain_timeout before step 1, until the events that this process has recorded are
-// published. Scheduled events do not count, and a signal ends the wait. If events remain, RunWith
-// returns [github.com/seambus/seambus/outbox.ErrUnpublished]: they are committed and the next relay
-// publishes them, so do not rerun the job.
+// serve can also be a batch job. If it returns nil on its own and the process runs a relay, RunWith
+// waits up to drain_timeout before step 1 for the events that this process recorded to be
+// published. It does not wait for scheduled events, and a signal ends the wait. If events remain,
+// RunWith returns [github.com/seambus/seambus/outbox.ErrUnpublished]. Do not rerun the job: the
+// events are committed, and the next relay will publish them.
 //
-// A second signal ends the process at once, also if the program handles signals itself. Signals within
-// half a second count as one.
+// A second signal terminates the process immediately, even if the program handles signals itself.
+// Signals within half a second of each other count as one.
 //
-// After a signal, the program may still have work that needs the databases. So step 4 is put off
-// until you cancel ctx or call Close, even if RunWith has returned. Meanwhile watchers get only the
-// events that other processes of the service fetch from the broker. If ctx cannot be cancelled, as
-// with [context.Background], step 4 is not put off.
+// After a signal, your program may still need the databases, so step 4 is deferred until you cancel
+// ctx or call Close, even if RunWith has returned. In the meantime, watchers receive only the
+// events that other replicas fetch from the broker. Step 4 is not deferred if ctx can never be
+// canceled, as with [context.Background].
 func (a App) RunWith(ctx context.Context, serve func(ctx context.Context) error) error {
 	return shutdown.OwnerOf(a.Stack).Run(ctx, shutdown.Plan{Serve: serve, Service: true, Signals: a.notify, LeaveOpen: true})
 }
 
-// Probes returns the handler for /healthz and /readyz, for a server that you give to [App.RunWith].
-// Its answers have no error texts; see [health.Public]. Unlike those, they follow the stop of the app.
+// Probes returns the handler for /healthz and /readyz, for use in a server that you pass to
+// [App.RunWith]. As with [health.Public], its responses contain no error messages. Unlike that
+// handler, it also reflects the app's shutdown.
 func (a App) Probes() http.Handler { return a.frontend() }
 
-// Stopping returns a channel that is closed when the server stops accepting requests. A request that
-// never ends by itself, such as a stream of server-sent events, must then return:
+// Stopping returns a channel that is closed when the server stops accepting requests. Use it to end
+// requests that never finish on their own, such as a stream of server-sent events:
 //
 //	select {
 //	case update := <-updates:
@@ -67,7 +70,7 @@ func (a App) Probes() http.Handler { return a.frontend() }
 //		return
 //	}
 //
-// The contexts of requests do not end at this time, so that ordinary requests can finish.
+// Request contexts are not canceled at this point, so ordinary requests can finish.
 func (a App) Stopping() <-chan struct{} { return shutdown.OwnerOf(a.Stack).Stopping() }
 
 // frontend is the HTTP side of an app. It follows the stop, and decides nothing about it.

@@ -14,33 +14,34 @@ import (
 	"github.com/seambus/seambus/internal/swap"
 )
 
-// Beginning says with which event a new group begins.
+// Beginning specifies where a new consumer group starts reading a topic.
 type Beginning int
 
 const (
-	// BeginWithOldest begins with the oldest event that the broker has for the group.
+	// BeginWithOldest starts with the oldest event that the broker retains for the group.
 	BeginWithOldest Beginning = iota
-	// BeginWithNew leaves out the events that were published before the group's first start.
+	// BeginWithNew skips events published before the group first started.
 	BeginWithNew
 )
 
-// WithBeginning sets with which event the group begins in the topic. The option acts only at the first
-// start of a subscription, and never moves a position that the broker has.
+// WithBeginning sets where a new group starts reading the topic. It applies only to a
+// subscription's first startup, and never moves an existing position on the broker.
 //
-// Without it a group begins with the oldest event. But on sql, Kafka and NATS, its first start with an
-// inbox fails if an event has been waiting for it for over an hour, because a new or renamed group
-// would otherwise reprocess the topic's history. [BeginWithOldest] confirms that this is intended.
+// By default, a group starts with the oldest event. However, on the sql transport, Kafka and NATS,
+// its first startup with an inbox fails if an event has been waiting for it for over an hour,
+// because a new or renamed group would otherwise reprocess the topic's history. Pass
+// [BeginWithOldest] to confirm that this is intended.
 //
-// With [BeginWithNew] the position is stored on the broker before [Bus.Ready]. It needs [WithInbox],
-// which remembers the first start. So the group skips nothing later: not after a change of broker, and
-// not if the broker forgets the position. It then continues with the oldest event.
+// [BeginWithNew] stores the position on the broker before [Bus.Ready] is closed. It requires
+// [WithInbox], which records the first startup so that the group never skips events later: after a
+// change of broker, or if the broker loses the position, the group resumes with the oldest event.
+// The first startup fails if the transport cannot skip events; see [transport.Beginner].
 //
-// The first start fails if the transport cannot leave out events; see [transport.Beginner].
-//
-// On Kafka, NATS, sql and memory the group begins at its first start, even if `seambus create` ran
-// earlier. On Kafka that start causes a rebalance if the group already runs for other topics. On
-// RabbitMQ, and on SQS behind SNS, the group gets all events since its queue was created.
-// `seambus verify` counts earlier events as "before the group's time", and does not repair them.
+// On Kafka, NATS and the sql and memory transports, the group begins at its first startup, even if
+// `seambus create` ran earlier. On Kafka, this causes a rebalance if the group is already consuming
+// other topics. On RabbitMQ, and on SQS behind SNS, the group receives all events published since
+// its queue was created. `seambus verify` reports earlier events as "before the group's time", and
+// does not repair them.
 func WithBeginning(b Beginning) SubscribeOption {
 	return subscribeOption{"bus.WithBeginning", b, func(s *subscription) {
 		if b != BeginWithOldest && b != BeginWithNew {

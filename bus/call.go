@@ -9,20 +9,22 @@ import (
 	"github.com/seambus/seambus/event"
 )
 
-// Call handles events of type E in two steps, for a handler that waits for another system:
+// Call handles events of type E in two steps, so that a handler can wait for an external system
+// without holding a database connection:
 //
 //	bus.Subscribe(b, Orders, "labels", bus.Call(buyLabel, storeLabel), bus.WithConcurrency(500))
 //
-// call has no transaction and holds no connection, so only [WithConcurrency] limits how many run at
-// once. store gets its result, and runs in the inbox's transaction like a handler of [Handle]: it takes
-// effect once, and may record events. store may be nil.
+// call runs outside any transaction, so only [WithConcurrency] limits how many calls run at once.
+// store receives its result and runs in the inbox transaction, like a handler registered with
+// [Handle]: its writes are applied exactly once, and it may record events. store may be nil.
 //
-// Pass [IdempotencyKey] to the other system, because call may run again for an event, even in two
-// processes at once. store may run again with the same result, so it must not change the result.
+// Pass [IdempotencyKey] to the external system, because call may run more than once for an event,
+// even in two processes at the same time. store may be called again with the same result, so it
+// must not modify that result.
 //
-// Both steps are one attempt, and each has the time of [WithTimeout]. If a step returns an error, the
-// next attempt begins with call. For crashes, stops, middleware and the cost, see
-// docs/reference/handling.md#two-step-handlers-buscall.
+// The two steps count as one attempt, and [WithTimeout] applies to each separately. If either
+// returns an error, the next attempt starts with call. For crashes, shutdown, middleware and cost,
+// see docs/reference/handling.md#two-step-handlers-buscall.
 func Call[E event.Event, R any](call func(context.Context, E) (R, error), store func(context.Context, E, R) error) SubscribeOption {
 	return subscribeOption{apply: func(s *subscription) {
 		if call == nil {

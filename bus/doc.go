@@ -1,50 +1,65 @@
-// Package bus connects typed events with typed handlers, over any transport. Most programs create
-// a bus, register their handlers, and run it:
+// Package bus delivers typed events to typed handlers over any transport. Most programs open their
+// bus from a config file with [github.com/seambus/seambus.Open], and then register handlers on it:
 //
-//	b, err := bus.New(t, bus.WithOutbox(box), bus.WithInbox(in))
-//	bus.Handle(b, Orders, "fulfillment", func(ctx context.Context, e OrderPlaced) error { ... })
-//	err = b.Run(ctx)
+//	app, err := seambus.Open(ctx, "seambus.yaml", config.WithDrivers(kafka.Driver))
+//	if err != nil {
+//		return err
+//	}
+//	bus.Handle(app.Bus(), Orders, "fulfillment", onOrderPlaced)
+//	return app.Run(ctx)
 //
-// [Handle] registers a handler for one event type, and [Subscribe] for several. Each handler belongs
-// to a consumer group, here "fulfillment". Delivery is at-least-once. With [WithInbox] a handler is
-// an idempotent consumer: it writes through [inbox.Tx], and each event takes effect once.
+// To assemble a bus in code instead, use [New] and [Bus.Run].
 //
-// An event that belongs to a change in the database is recorded with [outbox.Outbox.Record], and
-// [Bus.Run] relays it to the broker. [Bus.Publish] sends other events directly. [Bus.Health] reports
-// what is wrong with a running bus. Package bustest runs a bus in a test.
+// [Handle] registers a handler for one event type, and [Subscribe] registers several. Each handler
+// belongs to a consumer group, here "fulfillment". Delivery is at-least-once. With an inbox
+// ([WithInbox]), processing is exactly-once for everything that the handler writes through
+// [inbox.Tx]. Events with the same key are handled in order, one at a time.
 //
-// # Kinds of handlers
+// To publish an event atomically with a database change, record it with [outbox.Outbox.Record], and
+// the running bus relays it to the broker. [Bus.Publish] sends other events directly. [Bus.Health]
+// reports problems with a running bus, and package bustest runs a bus in tests.
 //
-//   - [Handle] and [On] give each event its own transaction. Begin with them.
-//   - [Call] holds no connection while it waits for another system, such as a mail service.
-//   - [HandleBatch] and [OnBatch] commit many events together. [Each] adapts a handler of single events.
-//   - [github.com/seambus/seambus/bus/pgxbus.Writes] queues statements for PostgreSQL, and has the highest rate.
-//   - [Watch] runs in every process, for a cache or for browsers. A watcher has no transaction and no retry.
-//   - [github.com/seambus/seambus/saga.Saga] keeps a state across the events of several topics.
+// # Handler types
 //
-// docs/guide/handlers.md helps to choose.
+//   - [Handle] and [On] run each event in its own transaction. Start with these.
+//   - [Call] waits for an external system, such as an email service, without holding a database
+//     connection.
+//   - [HandleBatch] and [OnBatch] commit many events together. [Each] adapts a single-event handler
+//     to batches.
+//   - [github.com/seambus/seambus/bus/pgxbus.Writes] queues PostgreSQL statements, and has the
+//     highest throughput.
+//   - [Watch] runs in every replica, for example to invalidate a cache or push updates to browsers.
+//     Watchers have no transaction and are not retried.
+//   - [github.com/seambus/seambus/saga.Saga] keeps state across events from several topics.
 //
-// # Errors
+// See docs/guide/handlers.md for how to choose.
 //
-// The error that a handler returns decides what happens to the event. After nil the event is done.
-// After an error the bus calls the handler again with exponential backoff, or after the delay of
-// [RetryAfter]. After the last attempt the event goes to the dead-letter queue, as a dead letter.
-// After a [Permanent] error the event becomes a dead letter at once. So does a message that cannot
-// be decoded or validated, or whose type the topic does not list: this is a contract break, and a
-// retry cannot help.
+// # Retries and dead letters
 //
-// # A delivery
+// If a handler returns nil, the event is acknowledged. If it returns an error, the bus retries with
+// exponential backoff, or after the delay specified with [RetryAfter], and dead-letters the event
+// after the last attempt. A [Permanent] error dead-letters the event immediately. So does a
+// contract break, which is a message that cannot be decoded, fails validation, or has a type that
+// the topic does not list. An [Unavailable] error reports an outage, and does not count toward the
+// retry limit.
 //
-// Watermill's Router passes each message to its subscription. The subscription reads the envelope,
-// starts a span and counts the attempt. Then come, from the outside to the inside: the user's
-// middleware, deduplication in memory, batches ([HandleBatch]), the inbox transaction, the timeout,
-// the user's inner middleware, decoding and the handler. A panic in any of them is a failed attempt.
-// The order cannot be changed.
+// With an inbox, a dead letter by default blocks later events with the same key until an operator
+// redrives or discards it, which preserves ordering. Other keys are not affected. Use [WithOnDead]
+// to change this.
+//
+// # Middleware order
+//
+// Watermill's Router passes each message to its subscription, which reads the envelope, starts a
+// span and counts the attempt. The remaining layers run in a fixed order, outermost first: your
+// middleware, in-memory deduplication, batching ([HandleBatch]), the inbox transaction, the
+// timeout, your inner middleware, decoding, and the handler. A panic in any of them is a failed
+// attempt.
 //
 // # Shutdown
 //
-// When Run's context ends, or [Bus.Shutdown] is called, the bus stops receiving. Running handlers
-// may finish until the drain deadline; their contexts stay valid until then. Then the bus closes
-// the subscriptions. The attempt of a handler that was interrupted does not count, and its event
-// does not become a dead letter. The error of Run names the handlers that did not finish.
+// When Run's context is canceled or [Bus.Shutdown] is called, the bus stops receiving events.
+// Running handlers have until the drain deadline to finish, and their contexts remain valid until
+// then. The bus then closes its subscriptions. An interrupted attempt does not count toward the
+// retry limit, and never dead-letters its event. Run's error lists the handlers that did not
+// finish.
 package bus

@@ -16,13 +16,13 @@ import (
 	"github.com/seambus/seambus/transport"
 )
 
-// WithLateSubscriptions lets Run start while a broker is unreachable; see
-// [transport.ErrUnreachable]. Run then waits for the broker at most five seconds, starts the relays,
-// and opens the remaining subscriptions when the broker is back. Until then [Bus.Health] has
-// problems that do not block, and [Bus.Ready] stays open. Any other error of a subscription ends Run.
+// WithLateSubscriptions allows Run to start while a broker is unreachable; see
+// [transport.ErrUnreachable]. Run waits up to five seconds for the broker, starts the relays, and
+// opens the remaining subscriptions once the broker is back. Until then, [Bus.Health] reports
+// non-blocking problems and [Bus.Ready] stays open. Any other subscription error still stops Run.
 //
-// Package config sets this option if the file has an outbox, unless it sets require_broker.
-// Default: Run fails at once.
+// Without this option, Run fails immediately. Package config enables it if the config file has an
+// outbox and does not set require_broker.
 func WithLateSubscriptions() Option {
 	return busOption(func(c *config) { c.lateSubscriptions = true })
 }

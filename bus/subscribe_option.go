@@ -16,9 +16,10 @@ import (
 	"github.com/seambus/seambus/middleware"
 )
 
-// WithInbox handles each event inside a transaction of in. The inbox drops duplicates, and keeps
-// stale events and dead letters. Without an inbox, handled ids are kept in memory, and dead
-// letters are published to the topic "<topic>_<group>_dead".
+// WithInbox runs each handler in a transaction of in, which provides exactly-once processing in
+// that database. The inbox skips duplicates, and stores stale events and dead letters. Without an
+// inbox, handled IDs are kept only in memory, and dead letters are published to the topic
+// "<topic>_<group>_dead".
 func WithInbox(in *inbox.Inbox) SharedOption {
 	return sharedOption{"bus.WithInbox", in, func(s *shared) error {
 		if in == nil {
@@ -41,28 +42,29 @@ func WithDeadLetters(store event.DeadLetters) SharedOption {
 	}}
 }
 
-// OnDead says what happens to the later events of a key after one of its events became a dead
-// letter.
+// OnDead specifies whether a dead letter blocks later events with the same key.
 type OnDead int
 
 const (
-	// PassKey handles the later events of the key. If the dead letter is redriven, it is handled
-	// after them. The inbox refuses a redrive that would overwrite newer data with older data.
+	// PassKey keeps handling later events with the same key. If the dead letter is redriven, it is
+	// handled out of order, after them. The inbox refuses a redrive that would overwrite newer data
+	// with older data.
 	PassKey OnDead = iota
-	// HoldKey stores the later events of the key in the inbox's database until an operator redrives
-	// or discards the dead letter. Then they are handled in their order. Other keys continue. If
-	// the dead letter has no key, no other event waits.
+	// HoldKey stores later events with the same key in the inbox until the dead letter is redriven
+	// or discarded, and then handles them in order. Other keys are not affected, and a dead letter
+	// without a key blocks nothing.
 	HoldKey
 )
 
-// WithOnDead sets what happens to the later events of a key after one of its events became a dead
-// letter. [HoldKey] needs [WithInbox], which then keeps the dead letters.
+// WithOnDead sets whether a dead letter blocks later events with the same key. [HoldKey] requires
+// [WithInbox], and dead letters must be stored in the inbox.
 //
-// By default a dead letter blocks its key as with HoldKey, unless it is the event of a schedule. A higher
-// aggregate version waits too, so use [PassKey] if each event contains the whole state of its key. The
-// default is PassKey without an inbox, with [WithAnyOrder], and if dead letters go to another store.
+// By default, a dead letter blocks its key as with HoldKey, unless its event came from a schedule.
+// Even events with a higher aggregate version wait, so use [PassKey] if each event contains the
+// entity's full state. The default is PassKey if there is no inbox, with [WithAnyOrder], and if
+// dead letters go to another store.
 //
-// All processes of a group must use the same setting.
+// All replicas in a group must use the same setting.
 func WithOnDead(p OnDead) SharedOption {
 	return sharedOption{"bus.WithOnDead", p, func(s *shared) error {
 		if p != PassKey && p != HoldKey {
@@ -73,10 +75,10 @@ func WithOnDead(p OnDead) SharedOption {
 	}}
 }
 
-// WithKeepStale sets whether the inbox keeps stale events for an operator. An event is stale if the
-// group has handled a later version of its key; it does not reach the handler. The default is true.
-// Use false if the handlers need only the newest state of each key: the inbox then stores only the
-// event's id. Without [WithInbox] no event is stale.
+// WithKeepStale sets whether the inbox stores stale events for an operator to inspect. An event is
+// stale if the group has already handled a later version of its key, and it never reaches the
+// handler. The default is true. Pass false if your handlers need only the latest state of each key,
+// and the inbox will store only the event's ID. Without [WithInbox], no event is considered stale.
 func WithKeepStale(keep bool) SharedOption {
 	return sharedOption{"bus.WithKeepStale", keep, func(s *shared) error {
 		s.DropStale = !keep
@@ -84,18 +86,18 @@ func WithKeepStale(keep bool) SharedOption {
 	}}
 }
 
-// WithDurableAttempts counts attempts in the inbox's database before each handler call, so the
-// count survives a restart. It needs [WithInbox] and costs two more commits and one more query per
-// event. By default attempts are counted in memory, and the inbox counts only crashes: an event that
-// kills the process becomes a dead letter in both cases.
+// WithDurableAttempts counts each attempt in the inbox's database before calling the handler, so
+// that the count survives a restart. It requires [WithInbox], and costs two extra commits and one
+// extra query per event. By default, attempts are counted in memory and the inbox counts only
+// crashes. Either way, an event that keeps crashing the process is eventually dead-lettered.
 //
-// With this option a crash counts as an attempt for every running event. If two attempts of an
-// event in a row end in a crash, the event is handled only while no other such event is, so that the
-// next crash costs only its cause an attempt. New events do not wait meanwhile. So other events can
-// cost an event two attempts: set at least three, and more if its handler may also fail.
+// With this option, a crash counts as an attempt for every event in progress. After two consecutive
+// crashed attempts, an event is isolated from other such events, so that the next crash is
+// attributed only to its cause. New events are not delayed. An event can therefore lose two
+// attempts to other events' crashes, so allow at least three attempts, and more if its own handler
+// can fail.
 //
-// Copies of an event that are delivered at the same time share its count, so each copy may cost
-// one attempt.
+// Duplicates that are delivered concurrently share one count, so each may use up an attempt.
 func WithDurableAttempts() SharedOption {
 	return sharedOption{"bus.WithDurableAttempts", true, func(s *shared) error {
 		s.Durable = true
@@ -103,9 +105,9 @@ func WithDurableAttempts() SharedOption {
 	}}
 }
 
-// WithRetry sets the number of attempts, and the exponential backoff between them. Zero fields keep
-// their defaults: see [middleware.RetryPolicy]. An outage costs no attempts, unless MaxAttempts is 1; see
-// [WithOutageWait].
+// WithRetry sets the maximum number of attempts and the exponential backoff between them. Zero
+// fields use the defaults of [middleware.RetryPolicy]. Failures during an outage do not count
+// toward the limit, unless MaxAttempts is 1; see [WithOutageWait].
 func WithRetry(p middleware.RetryPolicy) SharedOption {
 	return sharedOption{"bus.WithRetry", p, func(s *shared) error {
 		s.Retry = p
@@ -113,18 +115,19 @@ func WithRetry(p middleware.RetryPolicy) SharedOption {
 	}}
 }
 
-// WithOutageWait lets a subscription wait for up to d while a system that its handlers need is down.
-// When events of five keys have failed and none has succeeded, the subscription stops, and tries single
-// events at growing intervals. After a success it speeds up gradually. The events stay on the broker
-// and use up no attempts. After d their attempts count again.
+// WithOutageWait sets how long a subscription waits for a dependency to recover before failures
+// count toward the retry limit again. It configures a circuit breaker: once events with five
+// different keys have failed and none has succeeded, the subscription stops, and probes with single
+// events at growing intervals. Meanwhile, events stay on the broker. After a success, it ramps up
+// gradually.
 //
-// The default is four hours, or zero if [WithRetry] allows one attempt. With zero, only errors of
-// [Unavailable] stop the subscription. Each process notices an outage by itself.
+// The default is four hours, or zero if [WithRetry] allows only one attempt. With zero, only
+// [Unavailable] errors open the circuit breaker. Each process detects outages independently.
 //
-// A transport reads only a limited number of events ahead in a partition, and failing keys can
-// fill this window. If at most 20 keys fail, their events move into the inbox after about half a
-// minute, so that the events behind them are tried. With more keys, or without an inbox, those
-// wait.
+// A transport reads only a limited number of events ahead in each partition, and failing keys can
+// fill that window. If at most 20 keys are failing, their events are moved into the inbox after
+// about 30 seconds, so that the events behind them can be tried. With more keys, or without an
+// inbox, those events wait.
 func WithOutageWait(d time.Duration) SharedOption {
 	return numberOption("bus.WithOutageWait", "outage wait", d, 0, func(s *shared) *time.Duration { return &s.OutageWait })
 }
@@ -141,45 +144,48 @@ func outageLimit(s *shared) time.Duration {
 	}
 }
 
-// WithTimeout bounds one handler call. The default is 30 seconds; zero means no limit. At the
-// timeout the handler's context ends. The handler's result still counts. A handler that ignores its
-// context is not stopped, and its events wait until it returns; the log and [Bus.Health] report it.
-// A database server rolls the inbox's transaction back if it is idle for 10 seconds longer than the
-// timeout. Without a timeout, a frozen process keeps its events locked.
+// WithTimeout limits the duration of each handler call. The default is 30 seconds, and zero means
+// no limit. When the timeout expires, the handler's context is canceled, but its result still
+// counts. A handler that ignores its context keeps running and blocks its events, which is logged
+// and reported by [Bus.Health]. A database server rolls back the inbox transaction once it has been
+// idle for the timeout plus 10 seconds. Without a timeout, a frozen process keeps its events
+// locked.
 //
-// A partition moves to another process when that process joins. Its running handlers first get the
-// transport's revoke_grace, and first steps of [Call] get the time of [WithDrainTimeout]. A handler is then
-// interrupted, and called again there. It is interrupted at once if the partition's lease is lost.
+// A rebalance can also interrupt a handler. When a partition moves to another process, its running
+// handlers have the transport's revoke_grace to finish ([WithDrainTimeout] for the first step of
+// [Call]). They are then canceled, and called again in the new process. If the partition's lease is
+// lost, they are canceled immediately.
 func WithTimeout(d time.Duration) SharedOption {
 	return numberOption("bus.WithTimeout", "timeout", d, 0, func(s *shared) *time.Duration { return &s.Timeout })
 }
 
-// WithConcurrency sets how many handler calls of a subscription run at once in this process. A batch
-// is one call. The default is [transport.DefaultConcurrency]. Events of one key are always handled one
-// after the other.
+// WithConcurrency sets the maximum number of concurrent handler calls for a subscription in this
+// process. A batch counts as one call. The default is [transport.DefaultConcurrency]. Events with
+// the same key are always handled one at a time.
 func WithConcurrency(n int) SharedOption {
 	return numberOption("bus.WithConcurrency", "concurrency", n, 1, func(s *shared) *int { return &s.Concurrency })
 }
 
-// WithRateLimit limits how many events a second a group gives to its handlers. The default is zero,
-// which means no limit. Retries count, and so does each event of a batch. Events that reach no handler,
-// such as duplicates, do not count. Waiting costs no attempt and is not part of the timeout.
-// An attempt of [Call] counts once, also if it repeats only the second step.
+// WithRateLimit limits how many events per second a group passes to its handlers. The default is
+// zero, which means no limit. Retries count toward the rate, as does each event in a batch, but
+// events that never reach a handler, such as duplicates, do not. An attempt of [Call] counts once,
+// even if it repeats only the second step. Time spent waiting counts toward neither the retry limit
+// nor the timeout.
 //
-// All subscriptions of a group that have a limit share it, so they need the same value and the same
-// inbox. With [WithInbox] the processes of the group share it too, according to their work. Without an
-// inbox each process has the whole limit.
+// All rate-limited subscriptions in a group share one limit, so they must use the same value and
+// the same inbox. With [WithInbox], the group's replicas also share it, according to their load.
+// Without an inbox, the limit applies to each replica separately.
 //
-// A process that has all the work gets about 90 % of the limit, or more. During a rollout the
-// lowest limit applies, and processes without one are not counted. The others take a crashed
-// process's share after ten seconds. If the database does not answer for ten seconds, the
-// processes continue with a tenth of the limit, which stays reserved for ten minutes; a new
-// process waits. Each process runs two statements a second, or two in ten seconds while it is
+// A replica that has all the load receives at least about 90% of the limit. During a rollout the
+// lowest limit applies, and replicas without a limit are not counted. A crashed replica's share is
+// redistributed after ten seconds. If the database is unresponsive for ten seconds, running
+// replicas continue at a tenth of the limit, which stays reserved for ten minutes, and new replicas
+// wait. Coordination costs each replica two statements per second, or two every ten seconds while
 // idle.
 //
-// After a quiet time, a process may exceed the limit by one event plus the events of 50 ms. After
-// the database has stalled, the excess may be the events of a second, four events, or the batches
-// that waited.
+// After an idle period, a replica may burst above the limit by one event plus 50 ms worth of
+// events. After a database stall, the burst may be one second's worth of events, four events, or
+// the batches that were waiting.
 func WithRateLimit(perSecond float64) SharedOption {
 	return sharedOption{"bus.WithRateLimit", perSecond, func(s *shared) error {
 		if perSecond < 0 || math.IsNaN(perSecond) || math.IsInf(perSecond, 0) {
@@ -190,9 +196,9 @@ func WithRateLimit(perSecond float64) SharedOption {
 	}}
 }
 
-// WithAnyOrder declares that the handlers accept the events of a key in any order. Run then accepts
-// a transport that does not keep the order. By default Run refuses such a transport. The key in a
-// configuration file is any_order.
+// WithAnyOrder declares that the handlers do not depend on ordering, which allows a transport that
+// does not preserve it. By default, Run rejects such a transport. The equivalent setting in the
+// config file is any_order.
 func WithAnyOrder() SharedOption {
 	return sharedOption{"bus.WithAnyOrder", true, func(s *shared) error {
 		s.AnyOrder = true
@@ -200,33 +206,33 @@ func WithAnyOrder() SharedOption {
 	}}
 }
 
-// WithLargestEvent makes Run refuse a transport that cannot send payloads of n bytes. By default
-// the size is not checked at the start, and Record refuses the first event that is too large.
+// WithLargestEvent makes Run fail if the transport cannot send payloads of n bytes. By default, the
+// size is not checked at startup, and Record returns an error when an event is too large.
 func WithLargestEvent(n int) SharedOption {
 	return numberOption("bus.WithLargestEvent", "largest event", n, 1, func(s *shared) *int { return &s.Largest })
 }
 
-// WithMiddleware wraps handlers in Watermill middleware. Give it to [New] for all handlers, or to
-// [Handle] for one subscription. With a configuration file, pass it to config.WithBusOptions.
+// WithMiddleware wraps handlers in Watermill middleware. Pass it to [New] to wrap all handlers, or
+// to [Handle] for one subscription. With a config file, pass it to config.WithBusOptions.
 //
-// The first middleware is the outermost. Each runs for every attempt, after the attempt is counted
-// and outside the inbox's transaction. An error that it returns counts as the handler's. Only the
-// result counts: a call of Ack on the message has no effect. See docs/guide/platform.md for an
-// example, and docs/reference/watermill.md for which of Watermill's middleware to keep.
+// The first middleware is the outermost. Middleware runs on every attempt, after the attempt is
+// counted and outside the inbox transaction, and its errors are treated as the handler's. Only the
+// return value matters, so calling Ack on the message has no effect. See docs/guide/platform.md for
+// an example, and docs/reference/watermill.md for which Watermill middleware to keep.
 //
-// A middleware may skip an event by returning nil without a call of the handler. If an earlier attempt
-// has failed or had to wait, the skipped event becomes a dead letter.
+// Middleware can skip an event by returning nil without calling the handler. However, if an earlier
+// attempt failed or had to wait, the skipped event is dead-lettered.
 //
-// An event that follows a failing event of its key into the inbox passes the middleware twice:
-// when it is stored, and when it is handled.
+// An event that is moved into the inbox behind a failing event with the same key passes through the
+// middleware twice: when it is stored, and when it is handled.
 func WithMiddleware(m ...message.HandlerMiddleware) SharedOption {
 	return sharedOption{"bus.WithMiddleware", m, func(s *shared) error { return more(&s.Middleware, m) }}
 }
 
-// WithInnerMiddleware adds Watermill middleware around the handler, inside the inbox transaction
-// and the timeout. The first one is the outermost. It does not run for duplicates and stale events.
-// An error that it returns rolls the transaction back. The timeout and the transaction are in
-// msg.Context(), so derive each new context from it, also for a copy of the message.
+// WithInnerMiddleware wraps handlers in Watermill middleware that runs inside the inbox transaction
+// and the timeout. The first middleware is the outermost. It does not run for duplicates or stale
+// events, and its errors roll back the transaction. The timeout and transaction are carried in
+// msg.Context(), so derive any new context from it, including for a copy of the message.
 func WithInnerMiddleware(m ...message.HandlerMiddleware) SharedOption {
 	return sharedOption{"bus.WithInnerMiddleware", m, func(s *shared) error { return more(&s.Inner, m) }}
 }
@@ -242,43 +248,46 @@ func more(list *[]message.HandlerMiddleware, m []message.HandlerMiddleware) erro
 	return nil
 }
 
-// WithDecoder reads the envelope of each message with d. Use it for producers that do not send
-// CloudEvents. An error of d is a contract break: the message becomes a dead letter.
+// WithDecoder uses d to read each message's envelope. Use it for external producers that do not
+// send CloudEvents. An error from d is a contract break, so the message is dead-lettered.
 //
-// The decoder finds the message's headers in msg.Metadata. The transport adds the following names
-// to the messages of other producers. It leaves out empty values, and never replaces a header.
-// Events of Seambus get none of these names.
+// The decoder finds the message's headers in msg.Metadata. For messages from external producers
+// only, the transport also adds the following entries. It omits empty values and never overwrites a
+// header.
 //
-//   - Kafka: kafka_partition, kafka_offset and kafka_timestamp. The record's key is
-//     ce_partitionkey, or kafka_key if a header has that name. A repeated header has its last
-//     value.
-//   - NATS: nats_subject, nats_sequence and nats_timestamp. A repeated header has its first value.
+//   - Kafka: kafka_partition, kafka_offset and kafka_timestamp. The record's key is in
+//     ce_partitionkey, or in kafka_key if that header already exists. For a repeated header, the
+//     last value is used.
+//   - NATS: nats_subject, nats_sequence and nats_timestamp. For a repeated header, the first value
+//     is used.
 //   - RabbitMQ: amqp_exchange, amqp_routing_key, amqp_type, amqp_message_id, amqp_correlation_id,
 //     amqp_content_type, amqp_content_encoding, amqp_reply_to, amqp_expiration, amqp_user_id,
-//     amqp_app_id, amqp_priority, amqp_timestamp. In headers, numbers, booleans and times become
-//     text, and lists and tables become JSON.
+//     amqp_app_id, amqp_priority, amqp_timestamp. Numbers, booleans and times in headers are
+//     converted to text, and lists and tables to JSON.
 //   - SQS and SNS: MessageId, MessageGroupId, MessageDeduplicationId, SequenceNumber, SenderId,
-//     SentTimestamp, AWSTraceHeader. Message attributes count as headers.
+//     SentTimestamp, AWSTraceHeader. Message attributes are treated as headers.
 //
-// Times are in RFC 3339, except SentTimestamp, which has milliseconds since 1970. A decoder cannot
-// tell an empty payload from a missing one. For a version in the header ce_sequence, use
-// [event.WithSequence].
+// Timestamps are in RFC 3339 format, except for SentTimestamp, which is in Unix milliseconds. A
+// decoder cannot distinguish an empty payload from a missing one. To read a version from the
+// ce_sequence header, use [event.WithSequence].
 //
-// If a message has no ce_id, the transport sets msg.UUID. It never uses the body, because two
-// different messages may be equal.
+// If a message has no ce_id, the transport sets msg.UUID as follows. It never derives the ID from
+// the body, because two distinct messages can have the same body.
 //
-//   - Kafka and NATS use the message's position and time.
-//   - A FIFO queue of SQS uses the id that its setting deduplication_ids chooses. Without the setting
-//     msg.UUID is empty, so do not build an id from it. A standard queue uses the message id.
-//   - RabbitMQ uses the property message_id, or else a random id. A decoder that uses the random id
-//     must keep it in the event's id, because the inbox does not recognise a digest of it.
-//   - On sql and memory the message has no id, so it becomes a dead letter.
+//   - Kafka and NATS use the message's position and timestamp.
+//   - An SQS FIFO queue uses the ID selected by its deduplication_ids setting. Without that setting
+//     msg.UUID is empty, so do not build an ID from it. A standard queue uses the message ID.
+//   - RabbitMQ uses the message_id property, or else a random ID. A decoder that uses the random ID
+//     must include it verbatim in the event's ID, because the inbox does not recognize a hash of
+//     it.
+//   - On the sql and memory transports, the message has no ID and is dead-lettered.
 func WithDecoder(d event.Decoder) SubscribeOption {
 	return subscribeOption{"bus.WithDecoder", d, func(s *subscription) { s.Decoder = d }}
 }
 
-// WithIgnoreUnknown acknowledges events whose type the topic does not list, and tombstones, which
-// have neither a type nor a payload. By default such an event is a contract break and becomes a dead letter.
+// WithIgnoreUnknown acknowledges events whose type the topic does not list, as well as tombstones,
+// which have neither a type nor a payload. By default, these are contract breaks and are
+// dead-lettered.
 func WithIgnoreUnknown() SubscribeOption {
 	return subscribeOption{"bus.WithIgnoreUnknown", true, func(s *subscription) { s.IgnoreUnknown = true }}
 }

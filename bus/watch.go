@@ -19,32 +19,33 @@ import (
 	"github.com/seambus/seambus/internal/store/watchstore"
 )
 
-// Watch calls fn in each process of the service, for each event of type E that is published after the
-// bus has become ready. Use it to clear a cache, or to push a change to connected browsers:
+// Watch calls fn in every replica of the service for each event of type E published after the bus
+// becomes ready. Use it to invalidate a cache, or to push changes to connected browsers:
 //
 //	bus.Watch(b, Prices, func(ctx context.Context, e PriceChanged) { cache.Delete(e.SKU) }, bus.OnMissed(clearCache))
 //
-// The watchers of a topic are called one after the other, with the events of a key in their order. There
-// is no transaction, retry or dead letter, and a panic is only reported. fn may also get a copy of an event,
-// a stale one, or one from before the start. The process skips events that were published more than ten minutes
-// before its start, if the transport knows [transport.Delivery.Published], and then calls the function of [OnMissed].
-// If E is an interface, fn gets all events that implement it.
-// In a stop, watchers run until the handlers have drained, and in an app until its last request has ended.
-// Then their context ends.
+// A topic's watchers are called sequentially, in order per key. If E is an interface, fn receives
+// all events that implement it. There are no transactions, retries or dead letters, and a panic is
+// only reported. fn may also receive duplicates, stale events, and events from before startup. If
+// the transport provides [transport.Delivery.Published], the process skips events published more
+// than ten minutes before it started, and calls the [OnMissed] function.
 //
-// A slow watcher delays only the watchers of its topic in its process. If it has not returned after 35 seconds,
-// the log, [Bus.Health] and `seambus status` report it. A process catches up after an outage. If it may
-// have missed events, it calls the function of [OnMissed].
+// A slow watcher delays only its own topic's watchers in its own process. If it has not returned
+// after 35 seconds, this is reported in the log, [Bus.Health] and `seambus status`. A process
+// catches up after an outage, and calls the [OnMissed] function if it may have missed events.
+// During shutdown, watchers keep running until the handlers have drained and, in an app, until the
+// last request has finished. Their context is then canceled.
 //
-// Watch needs the service's name from [WithSource], and [WithInbox] with a database that all processes share;
-// for SQLite see [WithOneMachine].
-// One ordinary group, "<source>-watch", copies the topic into that database. The copies stay for ten minutes,
-// and their ids as long as all ids of the inbox. List the topic under the key watch of the configuration file,
-// so that `seambus migrate up` and `seambus create` prepare the two tables and the group. On PostgreSQL each
-// process keeps one connection for notifications. The group begins with new events if the transport can, and
-// takes no defaults from the bus but its inbox, its keys and [WithAnyOrder].
+// Watch requires a service name ([WithSource]) and an inbox ([WithInbox]) in a database that all
+// replicas share; for SQLite, see [WithOneMachine]. An ordinary consumer group, "<source>-watch",
+// copies the topic into that database. The copies are retained for ten minutes, and their IDs for
+// the inbox's usual retention. The group starts with new events if the transport supports that, and
+// inherits only the inbox, the encryption keys and [WithAnyOrder] from the bus. On PostgreSQL, each
+// process keeps one connection open for notifications.
 //
-// The options may be [OnMissed], [WithDecoder], [WithIgnoreUnknown] and [WithAnyOrder]. [Bus.Run] reports all problems.
+// List the topic under watch in the config file, so that `seambus migrate up` and `seambus create`
+// set up the two tables and the group. The supported options are [OnMissed], [WithDecoder],
+// [WithIgnoreUnknown] and [WithAnyOrder]. [Bus.Run] reports all registration errors.
 func Watch[E event.Event](b *Bus, topic *event.Topic, fn func(context.Context, E), opts ...SubscribeOption) {
 	rt, opts := reflect.TypeFor[E](), withoutNil(opts)
 	add := subscribeOption{apply: func(s *subscription) {
@@ -66,16 +67,22 @@ func Watch[E event.Event](b *Bus, topic *event.Topic, fn func(context.Context, E
 	Subscribe(b, topic, watchstore.Group(b.config.source), append([]SubscribeOption{add}, opts...)...)
 }
 
-// OnMissed is an option of [Watch]. The process calls fn if it may have missed events of the topic, so
-// that it can clear its cache or tell its browsers to load again. Later events follow as usual.
+// OnMissed is a [Watch] option that calls fn when the process may have missed events, so that you
+// can clear a cache or tell browsers to reload. fn runs between watcher calls, and later events are
+// delivered as usual. It is called when:
 //
-// This happens if the process is more than ten minutes behind, if it cannot decode or decrypt an event or
-// does not know its type, after a failover of the database or a restart of PostgreSQL, if a restore removes copies
-// that it has read, if the transport reports a loss, if it skips an old event, and when a [Bus.Clone] continues.
-// fn runs between the calls of the watchers. Without this option, or if fn panics, [Bus.Health] and
-// `seambus status` report the gap for ten minutes. The process stays ready.
+//   - the process is more than ten minutes behind, or skips an old event;
+//   - an event cannot be decoded or decrypted, or has an unknown type;
+//   - the database fails over, PostgreSQL restarts, or a restore removes copies that the process
+//     has read;
+//   - the transport reports a loss; or
+//   - a [Bus.Clone] resumes.
 //
-// While a decoder or a codec returns [Unavailable], the watchers wait for up to ten minutes, and miss nothing.
+// Without this option, or if fn panics, [Bus.Health] and `seambus status` report the gap for ten
+// minutes, but the process stays ready.
+//
+// While a decoder or codec returns [Unavailable], the watchers wait for up to ten minutes without
+// missing events.
 func OnMissed(fn func(context.Context)) SubscribeOption {
 	return missedOption{subscribeOption{apply: func(s *subscription) {
 		if fn == nil || s.watchers == nil {
@@ -132,9 +139,10 @@ func (s *subscription) becomeCopier(b *Bus) {
 	}
 }
 
-// WithOneMachine says that all processes of the service run on one machine, and open the same SQLite file
-// as their inbox. With such an inbox and a broker such as Kafka or NATS, [Watch] needs this option: a
-// process with its own file would get only its share of the events. Default: [Bus.Run] fails.
+// WithOneMachine declares that all processes of the service run on one machine and share the same
+// SQLite file as their inbox. With a SQLite inbox and a broker such as Kafka or NATS, [Bus.Run]
+// rejects [Watch] unless you pass this option, because a process with its own file would receive
+// only some of the events.
 func WithOneMachine() Option { return busOption(func(c *config) { c.oneMachine = true }) }
 
 // mayHaveOwnFiles reports whether the broker of s can divide its events among processes that do not share

@@ -7,14 +7,14 @@ import (
 	"strings"
 )
 
-// BatchError contains the error of each failed event, by its place in the batch, from 0. A batch
-// handler returns it if it knows which events failed. The other events are then handled without
+// BatchError maps the zero-based index of each failed event in a batch to its error. Return it from
+// a batch handler that knows which events failed, and the bus handles the remaining events without
 // them.
 //
-// A BatchError that is empty, or contains only nil errors, means that no event failed. So does the
-// errors.Join of several such BatchErrors. But an error that wraps an empty BatchError is a failure
-// of the whole batch. If an error wraps a BatchError that names events, its delay or [Permanent]
-// applies to these events.
+// A BatchError that is empty or contains only nil errors means that no event failed, as does an
+// errors.Join of such BatchErrors. However, any other error that wraps an empty BatchError fails
+// the whole batch. If a non-empty BatchError is wrapped in [RetryAfter] or [Permanent], the wrapper
+// applies to the listed events.
 type BatchError map[int]error
 
 func (e BatchError) Error() string {

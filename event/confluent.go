@@ -16,14 +16,15 @@ const (
 	maxFrameIndexes = 100 // one for each level of nested declarations in a .proto file
 )
 
-// Confluent returns a [Decoder] for JSON and protobuf from the serializers of Confluent's Schema
-// Registry. It removes their framing from the payload, if there is one. Then it reads the envelope
-// with next, or with [FromMessage] if next is nil. An envelope without a type gets defaultType,
-// unless its message is a tombstone: a message without a payload keeps an unknown type; see [Decoder].
+// Confluent returns a [Decoder] for JSON and protobuf messages written by Confluent Schema Registry
+// serializers. It strips the Confluent framing, if present, and then reads the envelope with next,
+// or with [FromMessage] if next is nil. An envelope without a type is assigned defaultType, unless
+// the message is a tombstone, whose type remains unknown; see [Decoder].
 //
-// The decoder does not ask the registry, and cannot read Avro. If a topic has several types and its
-// messages have no ce_type, next must set the type. It finds the framing's values in the metadata:
-// "confluent_schema_id", and for protobuf "confluent_message_indexes", for example "0" or "1.0".
+// The decoder does not contact the registry, and does not support Avro. If a topic has several
+// types and its messages have no ce_type header, next must set the type. It can read the framing's
+// values from the metadata: "confluent_schema_id" and, for protobuf, "confluent_message_indexes"
+// (for example, "0" or "1.0").
 func Confluent(defaultType string, next Decoder) Decoder {
 	if next == nil {
 		next = FromMessage

@@ -18,25 +18,25 @@ type cqrsNames struct {
 	decorator     *decorator // nil if the marshaler sets only the name
 }
 
-// WithCQRS returns a copy of t that shares its events with the event buses and processors of
-// Watermill's package cqrs. Pass the marshaler that these use, such as cqrs.JSONMarshaler{}. For
-// cqrs.ProtoMarshaler also call WithCodec(protoevent.Codec{}).
+// WithCQRS returns a copy of t that interoperates with the event buses and processors in
+// Watermill's cqrs package. Pass the marshaler that they use, such as cqrs.JSONMarshaler{}. For
+// cqrs.ProtoMarshaler, also call WithCodec(protoevent.Codec{}).
 //
-// The topic's events get the header "name", without which a processor skips or refuses them. A
-// message that has only this header is read as the event of that name. An event that embeds a
-// protobuf message has the name of that message. By default Watermill's names contain the Go
-// package and type, so do not rename these.
+// Outgoing events include the "name" header, which cqrs processors require, and incoming messages
+// that have only this header are decoded by that name. An event that embeds a protobuf message uses
+// that message's name. By default, Watermill's names contain the Go package and type, so do not
+// rename either.
 //
-// The events also get the headers that a decorated marshaler sets; each event is then marshaled
-// twice. If the marshaler fails or writes another format than the topic's codec, or if the topic is
-// encrypted, the events lack these headers, and slog.Default gets one warning.
+// Events also include any headers set by a decorated marshaler, in which case each event is
+// marshaled twice. These headers are omitted, with a single warning to slog.Default, if the
+// marshaler fails, if its format differs from that of the topic's codec, or if the topic is
+// encrypted.
 //
-// If marshaler is nil, WithCQRS returns t. It panics if a name is empty or repeated, or if marshaler
-// reads the name from another header.
+// If marshaler is nil, WithCQRS returns t. It panics if a name is empty or duplicated, or if
+// marshaler reads the name from a different header.
 //
-// If a bus gets a message with a name that its topic does not list, the message becomes a dead
-// letter. On SQS, a Watermill consumer needs sqs.Marshaler to read a binary payload, or the headers
-// that do not fit into ten attributes.
+// A message whose name the topic does not list is dead-lettered. On SQS, a Watermill consumer needs
+// sqs.Marshaler to read binary payloads, and headers that exceed the limit of ten attributes.
 func (t *Topic) WithCQRS(marshaler interface {
 	Name(event any) string
 	NameFromMessage(msg *message.Message) string

@@ -1,8 +1,8 @@
-// Package event defines what travels on the bus: events, the topics that list their types, and the
-// CloudEvents envelope that carries them. It also has the codecs for payloads, decoders for foreign
-// messages, and the errors with which a handler decides what happens to an event.
+// Package event defines events, the topics that list their types, and the CloudEvents envelope that
+// carries them. It also provides payload codecs, decoders for messages from external producers, and
+// the errors that handlers return to control retries.
 //
-// An event is a plain Go value with an explicit wire name:
+// An event is a plain Go value with an explicit wire name and partition key:
 //
 //	type OrderPlaced struct {
 //		OrderID int64 `json:"orderId"`
@@ -13,6 +13,6 @@
 //
 //	var Orders = event.NewTopic("orders", OrderPlaced{}, OrderDelivered{})
 //
-// The package imports only Watermill's message type, so a package of shared event types has few
-// dependencies.
+// The package imports only Watermill's message type, so a package of shared event types
+// has few dependencies.
 package event

@@ -10,14 +10,15 @@ import (
 	"github.com/seambus/seambus/internal/safetext/errtext"
 )
 
-// Keys is a source of named keys for encrypted payloads: [KeyFiles], or your client of a key service.
-// It must be safe for concurrent use. It is called for each event, often inside a transaction, so it
-// should keep the keys in memory. The texts of its errors are logged.
+// Keys provides named encryption keys for payloads. Use [KeyFiles], or implement it for your key
+// management service. It must be safe for concurrent use. It is called for every event, often
+// inside a transaction, so it should cache keys in memory. Its errors are logged.
 type Keys interface {
-	// Current returns the name of the key for new events: up to 64 letters, digits, '.', '_' and '-'.
-	// In a consumer it may return an error.
+	// Current returns the name of the encryption key for new events: up to 64 letters, digits, '.',
+	// '_' and '-'. In a service that only consumes, it may return an error.
 	Current(ctx context.Context) (name string, err error)
-	// Key returns the 32 random bytes of a key. The key of a name must never change.
+	// Key returns the named encryption key, which consists of 32 random bytes. A name must always
+	// refer to the same key.
 	Key(ctx context.Context, name string) ([]byte, error)
 }
 
@@ -30,21 +31,22 @@ type Keys interface {
 // In a service that forgets them, Record and Publish fail instead of leaking the payload.
 func (t *Topic) WithRequiredEncryption() *Topic { return t.WithEncryption(t.keys) }
 
-// WithEncryption returns a copy of t whose payloads are encrypted by [Topic.Encode], and decrypted only
-// for the handler. Id, type, partition key and headers stay readable. If keys is nil, Encode returns an
-// error; see [Topic.WithRequiredEncryption].
+// WithEncryption returns a copy of t whose payloads are encrypted by [Topic.Encode] and decrypted
+// only for the handler. The ID, type, partition key and headers are not encrypted. If keys is nil,
+// Encode returns an error; see [Topic.WithRequiredEncryption].
 //
-// Unencrypted events are still decoded and handled, because refusing them would not undo the leak. The
-// bus reports their producer in its health and in seambus status; see [AcceptPlain].
+// Unencrypted events are still decoded and handled, because rejecting them would not undo the leak.
+// The bus reports their producer in its health and in seambus status; see [AcceptPlain].
 //
-// The error of a handler may quote the payload, so the bus hides its text; see [Disclose].
+// Because a handler's error may quote the payload, the bus hides the error message; see [Disclose].
+// Middleware can retrieve the original error with errors.Unwrap.
 //
-// Middleware, decoders and the lists of package bustest see the ciphertext. A decoder must keep
-// the id, the type and the schema version, because the ciphertext is bound to them.
+// Middleware, decoders and bustest's event lists see the ciphertext. A decoder must preserve the
+// ID, type and schema version, because the ciphertext is bound to them.
 //
-// The format uses AES-256-GCM, and adds about 110 bytes to each payload. An event whose ciphertext
-// was changed becomes a dead letter. A plain Watermill router needs middleware.Decrypt to read the
-// payload. Middleware gets a handler's original error from errors.Unwrap.
+// Encryption uses AES-256-GCM and adds about 110 bytes to each payload. An event whose ciphertext
+// has been tampered with is dead-lettered. A standalone Watermill router needs middleware.Decrypt
+// to read the payload.
 func (t *Topic) WithEncryption(keys Keys) *Topic {
 	u := *t
 	u.keys = orNoKeys(keys)
@@ -60,15 +62,15 @@ type acceptingPlain struct{ Keys }
 // AcceptsPlain marks the keys for the bus.
 func (acceptingPlain) AcceptsPlain() {}
 
-// Keys returns the keys of [Topic.WithEncryption], or nil.
+// Keys returns the encryption keys passed to [Topic.WithEncryption], or nil.
 func (t *Topic) Keys() Keys { return t.keys }
 
 // Encrypted reports whether Data is a ciphertext.
 func (e *Envelope) Encrypted() bool { return e.ContentType == seal.ContentType || seal.Is(e.Data) }
 
-// Encrypt returns a copy of e whose Data is encrypted with the current key. It returns e if its content
-// type says that it is encrypted already. ID, Type and SchemaVersion must not change afterwards. Every
-// error matches [ErrUnavailable].
+// Encrypt returns a copy of e with Data encrypted under the current encryption key, or e itself if
+// its content type shows that it is already encrypted. ID, Type and SchemaVersion must not change
+// afterward. All errors match [ErrUnavailable].
 func (e *Envelope) Encrypt(ctx context.Context, keys Keys) (*Envelope, error) {
 	if e.ContentType == seal.ContentType {
 		return e, nil
@@ -90,9 +92,10 @@ func (e *Envelope) Encrypt(ctx context.Context, keys Keys) (*Envelope, error) {
 	return &sealed, nil
 }
 
-// Decrypt returns a copy of e with the plain Data and its content type. It returns e if e is not
-// encrypted. If keys is nil, lacks the key, or has another key with its name, the error matches
-// [ErrUnavailable]. A changed ciphertext, id, type or schema version is a contract break.
+// Decrypt returns a copy of e with its original Data and content type, or e itself if it is not
+// encrypted. The error matches [ErrUnavailable] if keys is nil, does not contain the encryption
+// key, or contains a different one with the same name. A modified ciphertext, ID, type or schema
+// version is a contract break.
 func (e *Envelope) Decrypt(ctx context.Context, keys Keys) (*Envelope, error) {
 	if !e.Encrypted() {
 		return e, nil
@@ -156,9 +159,9 @@ func (t *Topic) concealed(err error) error {
 	return errtext.Reworded(fmt.Sprintf("%T (text hidden, the topic is encrypted)", err), err)
 }
 
-// Disclose says that the text of err has no data of an event. If the handler of an encrypted event
-// fails, logs, spans and dead letters show only such texts, and not those of the errors around them.
-// Disclose(nil) is nil.
+// Disclose marks err's message as safe to show because it contains no event data. When a handler
+// fails on an encrypted event, logs, spans and dead letters show only disclosed messages, without
+// those of the errors that wrap them. Disclose(nil) returns nil.
 //
 //	var ErrNoStock = event.Disclose(errors.New("no stock"))
 func Disclose(err error) error {

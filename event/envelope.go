@@ -34,31 +34,31 @@ type Envelope struct {
 	Time          time.Time
 	ContentType   string
 	SchemaVersion string
-	// PartitionKey is printable text of at most 255 bytes, so every database can store it. If
-	// another producer's key is longer or not text, this is the beginning of that key and a digest
+	// PartitionKey is printable text of at most 255 bytes, so that every database can store it. If
+	// an external producer's key is longer or is not text, this is a prefix of that key plus a hash
 	// of it.
 	PartitionKey  string
 	CorrelationID string
 	CausationID   string
-	// Version is the aggregate version. It counts only if HasVersion is true, because zero is a
-	// valid version.
+	// Version is the aggregate version. It is meaningful only if HasVersion is true, because zero
+	// is a valid version.
 	Version    uint64
 	HasVersion bool
 	// OptionalFields lists the JSON paths that the producer's type may omit, as in "coupon,lines.note",
 	// or is "-" if there are none. It lets [Topic.Decode] distinguish an omitted field from a renamed
 	// one. If it is empty, the header seambus_optional in Metadata applies.
 	OptionalFields string
-	// Metadata holds all other headers, including the trace context. It may be nil.
+	// Metadata contains all other headers, including the trace context. It may be nil.
 	Metadata map[string]string
 	// Data is the payload. Nil and empty data are the same on the wire.
 	Data []byte
 }
 
-// Message returns a new message that carries e. It shares the payload and does not copy it.
+// Message returns a new message that carries e. The payload is shared, not copied.
 //
-// The fields of e take precedence over Metadata: if Metadata also has an attribute, as after
-// [FromMessage], the message gets the value of the field. If the field is empty, the message does
-// not have the attribute.
+// The fields of e take precedence over Metadata. If Metadata contains the same attribute, as it
+// does after [FromMessage], the message uses the field's value, and omits the attribute if the
+// field is empty.
 func (e *Envelope) Message() *message.Message {
 	msg := message.NewMessage(e.ID, e.Data)
 	msg.Metadata = make(message.Metadata, maxAttributes+len(e.Metadata))
@@ -99,16 +99,16 @@ func (e *Envelope) writeTo(md message.Metadata) {
 	set(header.Sequence, sequence) // for consumers that read only this attribute
 }
 
-// FromMessage reads the envelope of msg. The result shares payload and metadata with msg, unless
-// one of the last two cases below applies.
+// FromMessage reads the envelope of msg. The result shares its payload and metadata with msg,
+// except in the last two of these special cases:
 //
-//   - A message without CloudEvents attributes, for example from a plain Watermill service, gets
-//     its UUID as ID. Its Type is empty.
+//   - A message without CloudEvents attributes, for example from a standalone Watermill service,
+//     uses its UUID as the ID, and has an empty Type.
 //   - A CloudEvent in structured mode (JSON) is converted.
-//   - A notification that SNS sent without raw message delivery is unwrapped.
+//   - An SNS notification sent without raw message delivery is unwrapped.
 //
-// A missing id, a malformed attribute, or one with control characters or invalid UTF-8 is an error
-// that matches [ErrContract].
+// The error matches [ErrContract] if the ID is missing, or if an attribute is malformed or contains
+// control characters or invalid UTF-8.
 func FromMessage(msg *message.Message) (*Envelope, error) {
 	e := new(Envelope)
 	if err := e.read(msg); err != nil {
@@ -190,12 +190,12 @@ func isFormatted(s string) bool {
 	return err == nil
 }
 
-// WithSequence is a [Decoder] that reads the aggregate version from ce_sequence. Use it for a topic
-// whose producer numbers the events of each partition key in ascending order, from a single source.
-// A sequence that is not a number is a contract break.
+// WithSequence is a [Decoder] that reads the aggregate version from ce_sequence. Use it if a topic
+// has a single source that numbers each partition key's events in ascending order. A non-numeric
+// sequence is a contract break.
 //
-// By default, ce_sequence of another producer is ignored, because CloudEvents allows any text there
-// and compares it only within one source.
+// By default, ce_sequence from external producers is ignored, because CloudEvents allows any text
+// in it and compares it only within one source.
 func WithSequence(msg *message.Message) (*Envelope, error) {
 	e, err := FromMessage(msg)
 	if err != nil || e.HasVersion {
@@ -209,19 +209,22 @@ func WithSequence(msg *message.Message) (*Envelope, error) {
 	return e, nil
 }
 
-// Decoder turns a message into an envelope, for topics whose producer does not use CloudEvents. The
-// bus calls it once per delivery, or several times for a message without a UUID. It must be safe for concurrent use and must not modify the
-// message. The envelope may share the message's payload. Take its Time from the message, or leave it zero: with
-// time.Now, an answer that has waited would come after a saga's deadline.
+// Decoder converts a message into an envelope, for topics whose producer does not use CloudEvents.
+// The bus calls it once per delivery, or several times for a message without a UUID. It must be
+// safe for concurrent use and must not modify the message, although the envelope may share the
+// message's payload. Set the envelope's Time from the message, or leave it zero: with time.Now, a
+// reply that waited in a backlog would appear to have missed a saga's deadline.
 //
-// An error is a contract break. So is an envelope without an id, because the inbox could not
-// recognise a second delivery of the event. The error's text is logged, without the data that wrapped
-// errors of encoding/json quote. Decode with [JSON.Unmarshal] to get errors that name the field.
+// An error is a contract break. So is an envelope without an ID, because the inbox could not
+// deduplicate it. Errors are logged, with any payload data quoted by wrapped encoding/json errors
+// redacted. Use [JSON.Unmarshal] to get errors that identify the field.
 //
-// A tombstone, which has neither a type nor a payload, has an unknown type unless the decoder gives it
-// one. So bus.WithIgnoreUnknown and bus.OnAny apply to it, even if the decoder returns an error.
+// A tombstone, which has neither a type nor a payload, has an unknown type unless the decoder
+// assigns one. bus.WithIgnoreUnknown and bus.OnAny therefore apply to it, even if the decoder
+// returns an error.
 //
-// If a system that the decoder needs is down, return [Unavailable]. The message then waits where it is.
+// If one of the decoder's dependencies is down, return [Unavailable], and the message waits where
+// it is.
 type Decoder func(*message.Message) (*Envelope, error)
 
 type envelopeKey struct{}
@@ -245,8 +248,8 @@ func (p *parsed) Value(key any) any {
 	return p.Context.Value(key)
 }
 
-// Attach parses msg with decode, or with [FromMessage] if decode is nil. It keeps the envelope or the
-// error in the message's context, where [Of] and [FromContext] find it. The bus calls Attach for each
+// Attach parses msg with decode, or with [FromMessage] if decode is nil, and stores the envelope or
+// error in the message's context for [Of] and [FromContext]. The bus calls Attach for each
 // delivery.
 func Attach(msg *message.Message, decode Decoder) {
 	p := &parsed{Context: msg.Context(), msg: msg, uuid: msg.UUID}
@@ -349,9 +352,9 @@ func (p *parsed) explainTombstone() {
 	}
 }
 
-// Of returns the envelope of msg. While a handler runs, this is the envelope that the bus read at
-// the delivery. Outside a bus, Of parses the message. So it does for another message that has the
-// handler's context. Its error is a contract break, or the [Unavailable] of a [Decoder].
+// Of returns the envelope of msg. Inside a handler, this is the envelope that the bus read on
+// delivery. Outside a bus, or for a different message that reuses the handler's context, Of parses
+// the message. Its error is either a contract break or a [Decoder]'s [Unavailable] error.
 func Of(msg *message.Message) (*Envelope, error) {
 	if msg == nil {
 		return FromMessage(nil)
@@ -362,8 +365,7 @@ func Of(msg *message.Message) (*Envelope, error) {
 	return FromMessage(msg)
 }
 
-// FromContext returns the envelope of the event that the handler with this ctx is handling. It
-// returns false outside a handler.
+// FromContext returns the envelope of the event being handled. It returns false outside a handler.
 func FromContext(ctx context.Context) (*Envelope, bool) {
 	p, ok := ctx.Value(envelopeKey{}).(*parsed)
 	if !ok || p.env == nil {

@@ -11,17 +11,17 @@ import (
 
 type headersKey struct{}
 
-// WithHeader returns a copy of ctx. Each event that is recorded or published with it gets the header:
+// WithHeader returns a copy of ctx that adds a header to every event recorded or published with it:
 //
 //	ctx = event.WithHeader(ctx, "tenant", "acme")
 //
-// An empty value removes the header. Headers are not encrypted, and the events that a handler records
-// do not inherit those of the handled event.
+// An empty value removes the header. Headers are not encrypted, and events recorded in a handler do
+// not inherit the handled event's headers.
 //
-// A name begins with a letter, and has letters, digits, '-', '_' and '.'. A value is text without control
-// characters. An event may have 16 headers, with 4 KiB together. Seambus and the brokers reserve some names;
-// see docs/reference/other-languages.md. If a rule is broken, the call that records or publishes
-// returns an error that matches [ErrInvalid].
+// A name must start with a letter and contain only letters, digits, '-', '_' and '.'. A value must
+// be text without control characters. An event can have up to 16 headers, totaling at most 4 KiB.
+// Seambus and the brokers reserve some names; see docs/reference/other-languages.md. If a header is
+// invalid, recording or publishing returns an error that matches [ErrInvalid].
 func WithHeader(ctx context.Context, name, value string) context.Context {
 	headers := map[string]string{}
 	maps.Copy(headers, headersIn(ctx))
@@ -56,11 +56,12 @@ func (e *Envelope) addHeaders(ctx context.Context) error {
 	return nil
 }
 
-// Header returns a header of the event that the handler with this ctx is handling. The name's case counts.
-// It returns "" if the event has no such header, and outside a handler.
+// Header returns a header of the event being handled. Names are case-sensitive. It returns "" if
+// the event has no such header, or outside a handler.
 //
-// Header panics with the context of a whole batch, whose events may have different headers. The bus
-// treats the panic as a failed attempt. bus.Each and bus.Contexts give each event its own context.
+// Header panics if ctx belongs to a whole batch, whose events may have different headers, and the
+// bus treats the panic as a failed attempt. Use bus.Each or bus.Contexts to get a context per
+// event.
 func Header(ctx context.Context, name string) string {
 	p, ok := ctx.Value(envelopeKey{}).(*parsed)
 	switch {

@@ -21,14 +21,14 @@ const (
 	rereadKeysIn = time.Second
 )
 
-// KeyFiles returns the keys in a directory, such as a mounted secret of Kubernetes. Each file is one key:
-// 32 random bytes as base64, hex or raw. The key has the name of its file, without ".key" or ".txt".
-// Producers also need the file "current", which contains the name of the key for new events or is a link
-// to it.
+// KeyFiles reads encryption keys from a directory, such as a mounted Kubernetes secret. Each file
+// contains one key: 32 random bytes, either raw or encoded as base64 or hex. The key's name is the
+// file name without any ".key" or ".txt" extension. Producers also need a file named "current",
+// which contains the name of the key for new events or is a link to that key.
 //
-// KeyFiles reads the directory when a key is needed, at most once a second. So keys can be added, chosen
-// and removed without a restart. A file that has become empty keeps its last content, because it may be
-// in the middle of a write.
+// The directory is reread on demand, at most once per second, so you can rotate keys without a
+// restart. If a file becomes empty, its previous content is used, because it may be in the middle
+// of being written.
 func KeyFiles(dir string) Keys { return &keyFiles{dir: dir} }
 
 type keyFiles struct {

@@ -15,13 +15,13 @@ import (
 // This file finds mistakes in event types. Most of them depend on the codec, which [Topic.WithCodec] may
 // still change, so [NewTopic] cannot refuse them.
 
-// Warnings lists the mistakes in the event types: fields that do not arrive, and optional methods that
-// would be ignored because of their signature. A bus does not start if it handles a type with such a
-// mistake, and [Topic.Encode] refuses the type. A program that only sends a type, or only handles it, needs
-// marshal methods only for that direction.
+// Warnings lists mistakes in the topic's event types: fields that would be lost in transit, and
+// optional methods that would be ignored because of their signature. A bus that handles such a type
+// fails to start, and [Topic.Encode] rejects it. A program that only produces or only consumes a
+// type needs marshal methods only for that direction.
 //
-// Warnings also names protobuf messages that are sent as JSON because the topic has no other codec. They
-// arrive, so they are only logged.
+// Warnings also lists protobuf messages that are sent as JSON because the topic has no other codec.
+// These lose no data, so they are only logged.
 func (t *Topic) Warnings() []string {
 	all := internals{}.Advice(t)
 	for _, wire := range t.order {

@@ -11,13 +11,14 @@ import (
 	"github.com/seambus/seambus/internal/events/jsonfields"
 )
 
-// WithRequiredFields returns a copy of t that refuses a JSON payload that lacks a required field. Such
-// an event is a contract break. By default the handler gets the field's zero value, unless the payload
-// seems to have the field under another name; see [Topic.Decode].
+// WithRequiredFields returns a copy of t that treats a JSON payload with a missing required field
+// as a contract break. By default, the handler receives the field's zero value, unless the field
+// appears to have been renamed; see [Topic.Decode].
 //
-// As in a contract, a field is required unless it has the option omitempty or omitzero, or belongs to
-// an embedded pointer. A null counts as missing unless the field can be nil. The check covers nested
-// values, except those with their own marshal methods. It parses each payload a second time.
+// As in contract files, a field is required unless it is tagged omitempty or omitzero, or belongs
+// to an embedded pointer. A null counts as missing unless the field can be nil. Nested values are
+// checked too, except for those with custom marshal methods. The check parses each payload a second
+// time.
 func (t *Topic) WithRequiredFields() *Topic {
 	u := *t
 	u.required = true

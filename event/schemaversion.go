@@ -13,9 +13,10 @@ import (
 // This file has the rule for an event whose schema version is neither that of its Go type nor that of an
 // upgrade. [Topic.Decode] states it.
 
-// WithStrictVersions returns a copy of t that also refuses an event with a higher minor version than that
-// of its Go type, such as "1.1" for "1". Such an event waits among the dead letters until a program that
-// knows the version is deployed. By default it is judged by its fields; see [Topic.Decode].
+// WithStrictVersions returns a copy of t that also rejects events with a higher minor version than
+// the Go type's, such as "1.1" for "1". Such an event is dead-lettered until you deploy a consumer
+// that knows its version. By default, it is accepted if its fields are compatible; see
+// [Topic.Decode].
 func (t *Topic) WithStrictVersions() *Topic {
 	u := *t
 	u.strict = true
@@ -33,9 +34,9 @@ func (t *Topic) checkVersion(sent, own string) error {
 	return nil
 }
 
-// VersionWarning returns a text if env has a higher minor version than e, and otherwise "". e is what
-// [Topic.Decode] has returned for env, and may lack fields that the version has added. A bus does not log
-// the text.
+// VersionWarning returns a warning if env has a higher minor version than e, and "" otherwise. e is
+// the result of [Topic.Decode] for env, and may be missing fields that the newer version added. The
+// bus does not log this warning.
 func (t *Topic) VersionWarning(env *Envelope, e Event) string {
 	if t == nil || env == nil || e == nil || len(t.upgrades[env.Type]) > 0 || compareVersions(env.SchemaVersion, versionOf(e)) != higherMinor {
 		return ""

@@ -10,12 +10,13 @@ import (
 var (
 	// ErrUnknownType means that the topic does not list the event's type.
 	ErrUnknownType = errors.New("unknown event type")
-	// ErrInvalid means that an event's id, key, type, header or another attribute is too long or has
-	// characters that cannot be sent.
+	// ErrInvalid means that an event's ID, key, type, header or other attribute is too long or
+	// contains characters that cannot be sent.
 	ErrInvalid = errors.New("invalid event")
-	// ErrPermanent means that another attempt would fail too.
+	// ErrPermanent means that retrying cannot help.
 	ErrPermanent = errors.New("permanent failure")
-	// ErrUnavailable means that the event is not the cause of the failure; see [Unavailable].
+	// ErrUnavailable means that a dependency, rather than the event, caused the failure; see
+	// [Unavailable].
 	ErrUnavailable = errors.New("a needed system is unavailable")
 	// ErrContract means a contract break: a message that cannot be decoded, fails its validation or
 	// has an unknown type. Such an error also matches [ErrPermanent].
@@ -34,8 +35,8 @@ func (e *verdictError) Error() string { return e.err.Error() }
 
 func (e *verdictError) Unwrap() []error { return append([]error{e.err}, e.verdict...) }
 
-// Permanent marks err as permanent: the event becomes a dead letter at once, without another
-// attempt. Permanent(nil) is nil.
+// Permanent wraps err to report that retrying cannot help. The event is dead-lettered immediately.
+// Permanent(nil) returns nil.
 func Permanent(err error) error {
 	if err == nil {
 		return nil
@@ -43,8 +44,8 @@ func Permanent(err error) error {
 	return &verdictError{err: err, verdict: []error{ErrPermanent}}
 }
 
-// Contract marks err as a contract break, which is permanent too. It returns nil and errors that
-// are already contract breaks unchanged.
+// Contract wraps err to report a contract break, which is also permanent. It returns err unchanged
+// if it is nil or already a contract break.
 func Contract(err error) error {
 	if err == nil || errors.Is(err, ErrContract) {
 		return err
@@ -69,10 +70,10 @@ func unencodable(err error) error {
 	return Permanent(err)
 }
 
-// Unavailable says that the event is not the cause of err: a system that the handler needs is down, or
-// asks for fewer calls. The attempt does not count, until the event has waited for four hours (see
-// bus.WithOutageWait). To give a time, put [RetryAfter] around it. [Permanent] overrides it.
-// Unavailable(nil) is nil.
+// Unavailable wraps err to report that a dependency is down or throttling requests. The event is
+// retried without counting toward its retry limit, by default for up to four hours (see
+// bus.WithOutageWait). To choose the delay, wrap the result in [RetryAfter]. [Permanent] takes
+// precedence over Unavailable. Unavailable(nil) returns nil.
 func Unavailable(err error) error {
 	if err == nil {
 		return nil
@@ -80,8 +81,9 @@ func Unavailable(err error) error {
 	return &verdictError{err: err, verdict: []error{ErrUnavailable}}
 }
 
-// RetryAfter asks for the next attempt after d, instead of the delay in the retry schedule. If d is
-// zero or less, the schedule applies. The failed attempt still counts. RetryAfter(nil, d) is nil.
+// RetryAfter wraps err to schedule the next attempt after d, overriding the retry policy's backoff.
+// If d is zero or negative, the policy applies. The attempt counts toward the retry limit unless
+// err is [Unavailable]. RetryAfter(nil, d) returns nil.
 func RetryAfter(err error, d time.Duration) error {
 	if err == nil {
 		return nil
@@ -89,9 +91,8 @@ func RetryAfter(err error, d time.Duration) error {
 	return &verdictError{err: err, delay: max(d, 0)}
 }
 
-// Delay returns the delay that [RetryAfter] set, and whether err has one. It looks through wrapped
-// errors. If a delay wraps another one, the outer delay counts. If several errors are joined, the
-// longest delay counts.
+// Delay returns the delay set by [RetryAfter] anywhere in err's chain, and whether there is one.
+// For nested delays the outermost applies, and for joined errors the longest.
 func Delay(err error) (delay time.Duration, asked bool) {
 	switch e := any(err).(type) {
 	case *verdictError:
@@ -120,8 +121,8 @@ const (
 	ClassTransient = "transient"
 )
 
-// Class returns the class of a handler's error. It recognises a panic by a method Panicked() bool
-// of err or of an error that err wraps. The error of the recover middleware has this method.
+// Class returns the class of a handler's error. It recognizes a panic by a Panicked() bool method
+// anywhere in err's chain, such as that of middleware.PanicError.
 func Class(err error) string {
 	p, isPanic := errors.AsType[interface {
 		error

@@ -10,12 +10,13 @@ import (
 	"github.com/seambus/seambus/internal/events/header"
 )
 
-// Decrypt returns a handler for a plain Watermill router that calls h with a decrypted copy of each
-// encrypted event. Other messages reach h unchanged. See [event.Envelope.Decrypt] for the errors. The
-// texts of h's errors and panics are hidden; see [event.Disclose].
+// Decrypt returns a handler for a standalone Watermill router that calls h with a decrypted copy of
+// each encrypted event. Other messages reach h unchanged. For its errors, see
+// [event.Envelope.Decrypt]. The messages of h's errors and panics are hidden; see [event.Disclose].
 //
-// Decrypt is not a middleware, because the inbox and [DeadLetter] must never be inside it. h settles the
-// message by its result; Ack and Nack of the copy have no effect.
+// Decrypt wraps a handler rather than being middleware, because the inbox and [DeadLetter] must
+// never see the decrypted message. Only h's return value matters, so calling Ack or Nack on the
+// copy has no effect.
 func Decrypt(keys event.Keys, h message.NoPublishHandlerFunc) message.NoPublishHandlerFunc {
 	if h == nil {
 		return func(*message.Message) error { return errors.New("middleware: decrypt: handler is nil") }

@@ -14,21 +14,21 @@ import (
 
 // DedupStore remembers handled events. It must be safe for concurrent use.
 type DedupStore interface {
-	// Claim reports whether k was handled before. If not, the caller owns k until Commit or
-	// Release. Another Claim of k waits until then, or until ctx ends.
+	// Claim reports whether k has already been handled. If not, the caller owns k until it calls
+	// Commit or Release. A concurrent Claim for k blocks until then, or until ctx is canceled.
 	Claim(ctx context.Context, k Key) (handled bool, err error)
 	// Commit remembers k as handled.
 	Commit(k Key)
-	// Release gives k up without remembering it.
+	// Release releases the claim on k without marking it as handled.
 	Release(k Key)
 }
 
-// Dedup acknowledges events that were handled before, and does not call the handler again. It
-// remembers an event only after success, which includes that the router has published the messages
-// that the handler returned. If two copies arrive at the same time, the second one waits for the
-// result of the first. Messages with neither id nor UUID are always handled.
+// Dedup acknowledges duplicate events without calling the handler. An event is marked as handled
+// only after the handler has succeeded and the router has published any messages that it returned.
+// If two copies arrive concurrently, the second waits for the result of the first. Messages with
+// neither an ID nor a UUID are always handled.
 //
-// With [NewMemoryDedup] a restart forgets all handled events. Package inbox remembers them in the
+// With [NewMemoryDedup], handled IDs are lost on restart. Package inbox stores them in the
 // handler's transaction instead.
 func Dedup(store DedupStore) message.HandlerMiddleware {
 	return func(next message.HandlerFunc) message.HandlerFunc {
@@ -76,8 +76,9 @@ func commitIfPublished(store DedupStore, k Key, msg *message.Message) {
 	}
 }
 
-// NewMemoryDedup returns a store in memory that keeps up to most ids, each for ttl. It forgets the
-// oldest ids first. If ttl or most is zero or less, the default is one hour or 100,000 ids.
+// NewMemoryDedup returns an in-memory [DedupStore] that retains each ID for ttl. Once it contains
+// most IDs, it evicts the oldest first. If ttl or most is zero or negative, it defaults to one hour
+// or 100,000 IDs, respectively.
 func NewMemoryDedup(ttl time.Duration, most int) DedupStore {
 	if ttl <= 0 {
 		ttl = time.Hour

@@ -1,6 +1,7 @@
-// Package middleware contains the middleware of a subscription. Each one is a plain Watermill
-// HandlerMiddleware and also works alone in a plain Watermill router. They run the same code as the
-// bus. To get its behaviour, use them in this order, the outermost first:
+// Package middleware provides the bus's retries, deduplication, dead letters and tracing as
+// ordinary Watermill middleware, for use in a standalone Watermill router. Each one works on its
+// own and runs the same code as the bus. To reproduce the bus's behavior, add them in this order,
+// outermost first:
 //
 //	Recover      turns a panic anywhere below into an error
 //	Trace        creates a span for the whole delivery

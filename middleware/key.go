@@ -1,6 +1,6 @@
 package middleware
 
-// Key identifies an event within a group. Stores of handled ids and attempt counts use it.
+// Key identifies an event within a group, for [DedupStore] and [AttemptStore].
 type Key struct {
 	Group  string
 	Source string

@@ -11,11 +11,11 @@ import (
 	"github.com/seambus/seambus/internal/safetext/errtext"
 )
 
-// PanicError is the error for a handler's panic. Its text contains the panic's value and place. The
+// PanicError reports a handler's panic. Its message contains the panic value and location. The
 // stack is a separate field, so that it is not sent in message headers.
 type PanicError struct {
 	Value any
-	// At is the place, for example "orders/handler.go:41". It is empty if the place is unknown.
+	// At is the location of the panic, such as "orders/handler.go:41", or empty if unknown.
 	At    string
 	Stack []byte
 }
@@ -36,16 +36,16 @@ func (e *PanicError) Unwrap() error {
 // Panicked marks the error's class; see event.Class.
 func (*PanicError) Panicked() bool { return true }
 
-// Place returns At. For an encrypted event, logs show it instead of the text.
+// Place returns At. For an encrypted event, logs show it instead of the error message.
 func (e *PanicError) Place() string { return e.At }
 
-// Recover turns a panic of the handler into a [PanicError], which is retried like other errors. It
-// does not stop runtime.Goexit. If the panic's value is an error that wraps itself, Recover uses
-// only its text, because errors.Is and errors.As would not end.
+// Recover converts a handler's panic into a [PanicError], which is retried like any other error. It
+// does not intercept runtime.Goexit. If the panic value is an error that wraps itself, Recover
+// keeps only its message, because errors.Is and errors.As would loop forever.
 //
-// In a plain router Recover logs the stack to slog.Default, because the router logs only the text of
-// an error, and none if [Retry] or [DeadLetter] settles it. The line does not have the panic's value.
-// A bus logs the stack to its own logger instead.
+// In a standalone router, Recover logs the stack, without the panic value, to slog.Default. The
+// router itself logs only error messages, and nothing at all if [Retry] or [DeadLetter] absorbs the
+// error. A bus logs the stack to its own logger instead.
 func Recover() message.HandlerMiddleware {
 	return func(next message.HandlerFunc) message.HandlerFunc {
 		return func(msg *message.Message) (out []*message.Message, err error) {

@@ -16,8 +16,8 @@ import (
 	"github.com/seambus/seambus/transport"
 )
 
-// RetryPolicy says how often and how fast failed attempts are repeated. Zero fields have defaults,
-// which are good for most handlers.
+// RetryPolicy configures the number of attempts and the backoff between them. Zero fields use
+// defaults that suit most handlers.
 //
 // The policy is exponential backoff with full jitter: the delay before attempt n+1 is random
 // between zero and min(MaxDelay, InitialDelay × Multiplier^(n-1)). See M. Brooker, "Exponential
@@ -27,8 +27,8 @@ type RetryPolicy struct {
 	MaxAttempts int
 	// InitialDelay is the upper limit of the first delay. The default is 500 milliseconds.
 	InitialDelay time.Duration
-	// MaxDelay is the upper limit of all delays. The default is 5 minutes; with the other defaults
-	// the last delay is at most 128 seconds. event.RetryAfter may ask for more.
+	// MaxDelay caps all delays, except those requested with event.RetryAfter. The default is 5
+	// minutes, although with the other defaults no delay exceeds 128 seconds.
 	MaxDelay time.Duration
 	// Multiplier is the factor by which the limit grows with each attempt. The default is 2, the
 	// minimum 1.
@@ -64,7 +64,7 @@ func (p RetryPolicy) Attempts() int { return p.withDefaults().MaxAttempts }
 // Longest returns the longest delay of the policy, without event.RetryAfter.
 func (p RetryPolicy) Longest() time.Duration { return p.withDefaults().Bound(p.Attempts() - 1) }
 
-// ExhaustedError says that the last attempt failed. It wraps this attempt's error.
+// ExhaustedError reports that the last allowed attempt failed. It wraps that attempt's error.
 type ExhaustedError struct {
 	Attempts int
 	Err      error
@@ -72,7 +72,7 @@ type ExhaustedError struct {
 
 func (e *ExhaustedError) Error() string { return (*consume.ExhaustedError)(e).Error() }
 
-// As lets [DeadLetter] and the bus recognise the error.
+// As lets [DeadLetter] and the bus recognize the error.
 func (e *ExhaustedError) As(target any) bool {
 	same, ok := target.(**consume.ExhaustedError)
 	if ok {
@@ -84,17 +84,19 @@ func (e *ExhaustedError) As(target any) bool {
 // Unwrap returns the last attempt's error.
 func (e *ExhaustedError) Unwrap() error { return e.Err }
 
-// Retry repeats failed attempts. If the message has a transport.Delivery, Retry sets the delay of
-// the next delivery and returns the error. The transport then delivers the message again. Meanwhile
-// only its key waits, and no lease is held. In a plain router Retry waits in this process.
+// Retry retries failed attempts according to p. If the message has a transport.Delivery, Retry sets
+// the redelivery delay and returns the error, and the transport redelivers the message. Only events
+// with the same key wait in the meantime, and no lease is held. In a standalone router, Retry waits
+// in-process instead.
 //
-// A permanent error is not retried. After the last attempt Retry returns an [ExhaustedError], which
-// [DeadLetter] handles. An attempt that a shutdown or a lost lease interrupted does not count. Nor
-// does an error of event.Unavailable, until the event has had such errors for four hours.
+// Permanent errors are not retried. After the last attempt, Retry returns an [ExhaustedError] for
+// [DeadLetter] to handle. Attempts interrupted by shutdown or a lost lease do not count toward the
+// limit. Neither do event.Unavailable errors, until the event has been failing with them for four
+// hours.
 //
-// If [Attempts] is inside Retry, it counts the attempts. Otherwise Retry uses the broker's delivery
-// count, or in a plain router counts its own calls. The error of Retry reports all invalid fields
-// of p.
+// If [Attempts] is inside Retry, it counts the attempts. Otherwise, Retry uses the broker's
+// delivery count or, in a standalone router, counts its own calls. The returned error lists all
+// invalid fields of p.
 func Retry(p RetryPolicy) (message.HandlerMiddleware, error) {
 	backoff := p.withDefaults()
 	if err := RetryPolicy(backoff).validate(); err != nil {

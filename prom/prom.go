@@ -1,8 +1,9 @@
-// Package prom serves the metrics of a program to Prometheus:
+// Package prom exposes a program's metrics to Prometheus:
 //
 //	mux.Handle("GET /metrics", prom.Handler())
 //
-// It is a separate package so that programs with another exporter do not link Prometheus's client.
+// It is a separate package so that programs with another exporter do not link the Prometheus
+// client.
 package prom
 
 import (
@@ -16,14 +17,14 @@ import (
 	sdkmetric "go.opentelemetry.io/otel/sdk/metric"
 )
 
-// Handler makes Prometheus's default registry the global meter provider of OpenTelemetry, and
-// serves that registry. So it shows the metrics of an app from seambus.Open, those of the Go
-// runtime, and your own. It may be called before or after seambus.Open. docs/tables/metrics.md lists
-// the names.
+// Handler installs a global OpenTelemetry meter provider that exports to the default Prometheus
+// registry, and returns a handler for that registry. It therefore serves Seambus's metrics along
+// with the Go runtime's and your own. You can call it before or after seambus.Open. See
+// docs/tables/metrics.md for the metric names.
 //
-// Handler does not replace a global provider of OpenTelemetry's SDK. If the program has set one,
-// each request fails with status 500 and the remedy. The handler has no password, and the labels
-// contain the names of topics and groups.
+// Handler does not replace an existing global provider from the OpenTelemetry SDK. If you have set
+// one, every request fails with status 500 and an explanation. The handler has no authentication,
+// and metric labels contain topic and group names.
 func Handler() http.Handler {
 	if err := install(); err != nil {
 		return http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {

@@ -12,19 +12,19 @@ import (
 	"github.com/seambus/seambus/internal/store/sagastore"
 )
 
-// Advance lets d pass for scheduled events, the deadlines of sagas, and the schedules of Outbox.Every. They
-// become due one after the other, and Advance calls [Kit.Settle] after each. So it includes those that their
-// handlers schedule within d.
+// Advance moves time forward by d for scheduled events, saga deadlines and Outbox.Every schedules.
+// They become due one at a time, and Advance calls [Kit.Settle] after each, so events that handlers
+// schedule within d are included.
 //
-// In a synctest bubble, Advance sleeps. If the handlers cannot keep up with a schedule, as during an outage,
-// Advance returns just before the schedule's next time, and leaves the events unsettled.
+// In a synctest bubble, Advance sleeps. It also waits for retries, so more than d may pass. If the
+// handlers cannot keep up with a schedule, as during an outage, Advance returns just before the
+// schedule's next occurrence and leaves the events unsettled. While more than a day remains, the
+// inbox deletes expired IDs and sagas daily instead of hourly.
 //
-// Elsewhere Advance moves the stored times back, and time.Now stays real. A schedule's function then gets a
-// time in the future, so an event that is scheduled relative to that time comes too late. Retries,
-// retentions and leases do not move, and schedules must be those of [Kit.Outbox] or [Kit.Stack].
-//
-// In a bubble, Advance also waits for retries, so more time than d may pass. While more than a day
-// of an Advance is left, the inbox deletes expired ids and sagas once a day, and not each hour.
+// Outside a bubble, Advance moves the stored timestamps back, and time.Now is unaffected. A
+// schedule's function then receives a time in the future, so an event scheduled relative to that
+// time arrives late. Retries, retention and leases are not advanced, and schedules must be declared
+// on [Kit.Outbox] or [Kit.Stack].
 func (k *Kit) Advance(d time.Duration) {
 	k.tb.Helper()
 	if d < 0 {

@@ -1,6 +1,6 @@
-// Package bustest helps applications test their event handling. It has a bus on the memory
-// transport, with an outbox and an inbox on SQLite in memory. Tests can inject faults, crash the
-// process at each step of an event's path, and check lists of what happened.
+// Package bustest tests your event handling without any servers. It provides a bus on the memory
+// transport, with an outbox and inbox in an in-memory SQLite database. Tests can inject faults,
+// crash the process at each step of an event's path, and assert on what happened:
 //
 //	func TestBilling(t *testing.T) {
 //		synctest.Test(t, func(t *testing.T) {
@@ -13,14 +13,15 @@
 //		})
 //	}
 //
-// [WithConfig] gives the test the rules of the service's file, without its broker and databases.
+// [WithConfig] applies your service's config file, but replaces its broker and databases.
 //
-// Inside a testing/synctest bubble, hours of backoff pass in seconds. Outside of one,
-// everything runs in real time. [EveryCrash] runs a scenario once for each step at which a process
-// may crash. [EveryOrder] runs it once for each order in which its events may arrive. [WithDatabase]
-// puts the kit on your own PostgreSQL or MariaDB, where transactions can also overlap.
+// Inside a testing/synctest bubble, hours of backoff pass in seconds; outside one, everything runs
+// in real time. [EveryCrash] runs a scenario once for each point at which a process can crash, and
+// [EveryOrder] runs it once for each possible delivery order. [WithDatabase] uses your own
+// PostgreSQL or MariaDB server, where transactions can also overlap.
 //
-// The kit imports modernc.org/sqlite, which registers the driver "sqlite". If your program imports
-// another driver of that name, such as github.com/glebarez/sqlite for GORM, database/sql panics with
-// "Register called twice". Test with -tags bustest_nodriver: the kit then uses your driver.
+// The kit imports modernc.org/sqlite, which registers the "sqlite" driver. If your program imports
+// another driver with that name, such as github.com/glebarez/sqlite for GORM, database/sql panics
+// with "Register called twice". In that case, test with -tags bustest_nodriver to make the kit use
+// your driver.
 package bustest

@@ -12,12 +12,12 @@ import (
 
 // Entry is one thing that happened to an event.
 type Entry struct {
-	// Topic, Type, Key and ID are the event's.
+	// Topic, Type, Key and ID identify the event.
 	Topic, Type, Key, ID string
 	// Group is the group that handled the event. It is empty for recorded and published events.
 	Group string
-	// Attempt is the number of the handler call, from 1. For a dead letter it is the number of
-	// calls. It is 0 if no handler was called.
+	// Attempt is the attempt number, starting at 1, or the total number of attempts for a dead
+	// letter. It is 0 if no handler was called.
 	Attempt int
 	// Err is the error of the attempt, or the reason why the event became a dead letter.
 	Err error
@@ -53,10 +53,10 @@ func (e Entry) String() string {
 	return b.String()
 }
 
-// Events is a list of what happened, in order, at the time of the call. Type, Key, Topic and Group
-// select entries. Want and WantIDs fail the test if the list is not as expected, and print the
-// whole list. If handled events are missing, they also say why: the last attempt's error, the
-// reason of the dead letter, or that the event was skipped.
+// Events is an ordered snapshot of what happened to events. Filter it with Type, Key, Topic and
+// Group, and assert on it with Want and WantIDs, which print the whole list on failure. If handled
+// events are missing, they also explain why: the last attempt's error, the dead letter's reason, or
+// the fact that the event was skipped.
 type Events struct {
 	tb   testing.TB
 	what string
@@ -107,7 +107,7 @@ func (e Events) All() []Entry { return slices.Clone(e.list) }
 // Len returns the number of entries.
 func (e Events) Len() int { return len(e.list) }
 
-// IDs returns the events' ids.
+// IDs returns the events' IDs.
 func (e Events) IDs() []string {
 	ids := make([]string, len(e.list))
 	for i, x := range e.list {
@@ -116,7 +116,7 @@ func (e Events) IDs() []string {
 	return ids
 }
 
-// Want fails the test if the list does not have n entries. The test continues. Want returns the
+// Want marks the test as failed, without stopping it, unless the list has n entries. It returns the
 // list.
 func (e Events) Want(n int) Events {
 	e.tb.Helper()
@@ -130,8 +130,8 @@ func (e Events) Want(n int) Events {
 	return e
 }
 
-// WantIDs fails the test if the list does not have exactly these ids in this order. The test
-// continues. WantIDs returns the list.
+// WantIDs marks the test as failed, without stopping it, unless the list has exactly these IDs in
+// this order. It returns the list.
 func (e Events) WantIDs(ids ...string) Events {
 	e.tb.Helper()
 	if got := e.IDs(); !slices.Equal(got, ids) {

@@ -9,27 +9,28 @@ import (
 // maxOrders ends a search that would take hours: seven independent deliveries have 5,040 orders.
 const maxOrders = 1000
 
-// EveryOrder runs scenario once for each order in which its events may reach their groups. Events of
-// one key in one topic keep their order. All others may overtake each other, also those that handlers
-// record. A saga's deadline comes after the events that were recorded until its time, and before later
-// ones. Each run is a subtest with its own synctest bubble and kit.
+// EveryOrder finds race conditions by running scenario once for each order in which its events can
+// be delivered. Events with the same topic and key stay in order, and all others can be reordered,
+// including those that handlers record. A saga's deadline is delivered after the events recorded up
+// to its due time, and before later ones. Each run is a subtest with its own synctest bubble and
+// kit.
 //
-// With [WithDatabase] there is no bubble, and EveryOrder also tries each pair of deliveries at the same
-// time: the second handler runs after the first one has returned, and before its inbox transaction
-// commits. This finds lost updates. SQLite runs one transaction at a time, so it cannot show them. On
-// MariaDB and MySQL, a pair in which one handler waits for the other's lock takes about two seconds.
+// With [WithDatabase] there is no bubble, and EveryOrder also overlaps each pair of deliveries: the
+// second handler runs after the first has returned, but before its inbox transaction commits. This
+// finds lost updates, which SQLite cannot reveal because it runs one transaction at a time. On
+// MariaDB and MySQL, a pair in which one handler waits for the other's lock takes about two
+// seconds.
 //
-// The scenario registers handlers, starts the kit, records events, calls [Kit.Settle] and checks the
-// result. It must do the same in each run. Events are delivered only during Settle, so those before a
-// call do not race with those after it. If an attempt fails, other events continue during its retries.
-// After each run EveryOrder checks that no event was lost, out of order, or committed twice. A relay
-// publishes different keys in any order, so [Kit.Duplicate] may choose another message in each run.
+// The scenario must be deterministic. It registers handlers, starts the kit, records events, calls
+// [Kit.Settle] and checks the result. Events are delivered only during Settle, so those recorded
+// before a call do not race with those recorded after it. If an attempt fails, other events
+// continue during its retries. After each run, EveryOrder verifies that no event was lost, handled
+// out of order or committed twice. A relay publishes different keys in any order, so
+// [Kit.Duplicate] may affect a different message in each run.
 //
-// EveryOrder stops at the first run that fails, and prints its order. It fails the test if there are
-// more than 1,000 orders. Do not call it inside a bubble.
-//
-// The limit allows about six deliveries that are independent of each other, or about four with
-// [WithDatabase].
+// EveryOrder stops at the first failing run and prints its delivery order. It also fails the test
+// if there are more than 1,000 orders, which allows about six independent deliveries, or about four
+// with [WithDatabase]. Do not call it inside a bubble.
 func EveryOrder(t *testing.T, scenario func(t *testing.T, k *Kit), opts ...Option) {
 	t.Helper()
 	runs, overlaps := 0, 0

@@ -41,15 +41,16 @@ func (k *Kit) Duplicate(n int) {
 	k.faults.copies += n
 }
 
-// DelayDelivery delays messages that have not arrived yet by d. Each key keeps its order. Zero ends
-// the delay. The transport counts one more delivery; the number of attempts does not change.
+// DelayDelivery delays messages that have not yet arrived by d, preserving ordering per key. Pass
+// zero to remove the delay. The transport counts an extra delivery, but the number of attempts does
+// not change.
 func (k *Kit) DelayDelivery(d time.Duration) {
 	k.faults.setDelay(d, func() time.Duration { return d })
 }
 
-// ReorderKeys delays each message that has not arrived yet by a random time up to most. Messages of
-// different keys can then overtake each other; each key keeps its order. The seed is logged. Zero
-// ends the delays.
+// ReorderKeys delays each message that has not yet arrived by a random duration up to most, so that
+// messages with different keys arrive out of order. Ordering per key is preserved, and the seed is
+// logged. Pass zero to remove the delays.
 func (k *Kit) ReorderKeys(most time.Duration, seed uint64) {
 	k.tb.Helper()
 	k.tb.Logf("bustest: keys are reordered within %v, seed %d", most, seed)
@@ -74,9 +75,9 @@ func (k *Kit) FailPublish(nth int, err error) { k.faults.fail(&k.faults.publish,
 // the handler itself returns an error, the call still counts. Each event of a batch counts as a call.
 func (k *Kit) FailAttempt(nth int, err error) { k.faults.fail(&k.faults.attempt, nth, err) }
 
-// ExpireLease ends the lease of a message with this key that a handler is working on. The handler's
-// context is cancelled, its result is ignored, and the event is delivered again. ExpireLease fails
-// the test if there is no such message. A handler may call it.
+// ExpireLease expires the lease on the message with this key that is currently being handled. The
+// handler's context is canceled, its result is ignored, and the event is redelivered. ExpireLease
+// fails the test if there is no such message. It may be called from a handler.
 func (k *Kit) ExpireLease(key string) {
 	k.tb.Helper()
 	for _, at := range k.seen.inFlight(key) {

@@ -16,20 +16,22 @@ import (
 	"github.com/seambus/seambus/outbox"
 )
 
-// WithConfig gives the kit the rules of the service's file, such as retry, on_dead, timeout and
-// require_tx. The kit opens the file as seambus.Open does, and [New] fails the test with the same errors.
-// It replaces all brokers by its own, each database by an empty one, and the keys of encrypted topics.
-// So the test needs none of the service's drivers, servers or secrets.
+// WithConfig applies the settings in your service's config file, such as retry, on_dead, timeout
+// and require_tx. The kit opens the file as seambus.Open does, and [New] fails the test with the
+// same errors. It substitutes its own broker, empty databases and encryption keys, so the test
+// needs none of the service's drivers, servers or secrets.
 //
-// The file overrides [WithBus] and [WithOutbox], as it overrides config.WithBusOptions in the service.
-// Options of a handler count as in the service. opts are those of [config.Load]: config.WithSet changes
-// a key for one test, and config.WithDrivers also checks the settings of the brokers. The kit reads only
-// the variables of config.WithEnvironment. A key whose reference has no value keeps its default.
+// The file overrides [WithBus] and [WithOutbox], just as it overrides config.WithBusOptions in the
+// service, and handler options also apply as they do there. opts are passed to [config.Load]: use
+// config.WithSet to change a setting for one test, and config.WithDrivers to validate the broker
+// settings too. The kit reads only the variables passed with config.WithEnvironment, and a setting
+// whose reference has no value keeps its default.
 //
-// The test's log names each setting that does not apply as in the service. A test may register only some
-// of the file's subscriptions. [Kit.Start] fails if another one looks like a misspelling of a registered one.
+// The test log lists each setting that behaves differently than in the service. A test may register
+// only some of the file's subscriptions, but [Kit.Start] fails if an unregistered one looks like a
+// misspelling of a registered one.
 //
-// The file does not apply to a bus or an outbox that the test creates itself.
+// The file does not apply to a bus or outbox that the test creates itself.
 func WithConfig(file string, opts ...config.Option) Option {
 	return option(func(c *settings) { c.file = &serviceFile{file, opts} })
 }
@@ -40,8 +42,9 @@ type serviceFile struct {
 	opts []config.Option
 }
 
-// Stack returns what the kit has opened from the file of [WithConfig]. Use it to get an outbox or a
-// database by its name. The kit runs and closes it. Stack fails the test if the kit has no file.
+// Stack returns the stack that the kit opened from the config file, so that you can look up an
+// outbox or database by name. The kit runs and closes it. Stack fails the test if the kit was
+// created without [WithConfig].
 func (k *Kit) Stack() *config.Stack {
 	k.tb.Helper()
 	if k.stack == nil {

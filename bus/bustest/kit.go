@@ -25,10 +25,10 @@ import (
 	"github.com/seambus/seambus/transport/memory"
 )
 
-// Kit is a bus for one test, with a transport, a database, an outbox and an inbox. It ends with the
-// test. Its methods may be called concurrently. Methods that wait or can fail the test must run in
-// the test's goroutine. On SQLite, handlers must not call methods that use the database, because the
-// handler's transaction has the only connection.
+// Kit is a bus for one test, with its own transport, database, outbox and inbox. It is cleaned up
+// when the test ends. Its methods are safe for concurrent use, but those that wait or can fail the
+// test must be called from the test's goroutine. On SQLite, handlers must not call methods that use
+// the database, because the handler's transaction occupies the only connection.
 type Kit struct {
 	tb     testing.TB
 	cfg    settings
@@ -74,9 +74,10 @@ type database struct {
 	store  *outbox.Operator
 }
 
-// New returns a kit for the test: a bus, a transport in memory, and by default a SQLite database
-// with outbox and inbox. Register handlers on [Kit.Bus], call [Kit.Start], record events, and wait
-// with [Kit.Settle]. Nothing runs before Start. Pass [WithConfig] to test with the service's rules.
+// New returns a kit with a bus, an in-memory transport and, by default, a SQLite database that
+// contains an outbox and an inbox. Register handlers on [Kit.Bus], call [Kit.Start], record events,
+// and wait for them with [Kit.Settle]. Nothing runs before Start. Pass [WithConfig] to test with
+// your service's settings.
 //
 // New fails the test if an option is invalid. Inside a testing/synctest bubble, call it from the
 // test's goroutine.
@@ -247,8 +248,8 @@ func (k *Kit) Outbox() *outbox.Outbox { return k.boxes[0] }
 // Inbox returns the inbox in [Kit.DB].
 func (k *Kit) Inbox() *inbox.Inbox { return k.in }
 
-// SetHeader gives a header to the events of later calls of [Kit.Record], [Kit.Publish] and [Kit.Do], as
-// [event.WithHeader] does. An empty value removes the header.
+// SetHeader adds a header to the events of subsequent [Kit.Record], [Kit.Publish] and [Kit.Do]
+// calls, like [event.WithHeader]. An empty value removes the header.
 func (k *Kit) SetHeader(name, value string) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -285,11 +286,14 @@ func (k *Kit) Publish(topic *event.Topic, events ...event.Event) {
 	}
 }
 
-// Do calls fn, which is code under test that records events. It fails the test if fn returns an
-// error. After an injected crash Do calls fn again, like a client that got no answer, whatever fn has
-// returned. The first transaction may have been committed, so the events need ids of their own
-// ([event.Identified]). fn must use its context; the kit injects crashes through it. fn reaches
-// [Committed] only after it has recorded an event; with a transaction of its own, when it returns.
+// Do calls fn, which is code under test that records events, and fails the test if it returns an
+// error. After an injected crash, Do calls fn again regardless of its result, like a client that
+// received no response. The first transaction may have committed, so the events need their own IDs
+// ([event.Identified]).
+//
+// fn must use the context it receives, because the kit injects crashes through it. It reaches
+// [Committed] only after it has recorded an event or, if it manages its own transaction, when it
+// returns.
 func (k *Kit) Do(fn func(ctx context.Context) error) {
 	k.tb.Helper()
 	for {

@@ -63,11 +63,13 @@ func WithOutbox(opts ...outbox.Option) Option {
 	return option(func(c *settings) { c.outbox = append(c.outbox, opts...) })
 }
 
-// WithRealRetention makes the kit forget events as a service does by default: the outbox after 21 days,
-// and the inbox after 28. An event with a forgotten id is then handled again. So much time passes only
-// in a synctest bubble. [Kit.Recorded] lists only the rows that are left; SQLite keeps the newest one.
+// WithRealRetention applies the production retention defaults: 21 days for the outbox and 28 for
+// the inbox. An event whose ID has expired is then handled again. Only a synctest bubble can let
+// that much time pass. [Kit.Recorded] lists only the remaining rows, which on SQLite always include
+// the newest.
 //
-// By default the kit's outbox keeps all rows, and so drops each event whose id was ever recorded.
+// By default, the kit's outbox retains all rows, and therefore skips any event whose ID has ever
+// been recorded.
 func WithRealRetention() Option {
 	return WithOutbox(outbox.WithRetention(outboxstore.DefaultRetention))
 }
@@ -77,23 +79,24 @@ func WithTransport(opts ...memory.Option) Option {
 	return option(func(c *settings) { c.transport = append(c.transport, opts...) })
 }
 
-// WithDatabase puts the kit's databases on your PostgreSQL, MariaDB or MySQL server, so that handlers
-// can use its SQL and its locks. driver and dsn are the arguments of sql.Open; import the driver
-// yourself. Default: SQLite in memory.
+// WithDatabase creates the kit's databases on your PostgreSQL, MariaDB or MySQL server instead of
+// in-memory SQLite, so that handlers can use its SQL dialect and locks. driver and dsn are passed
+// to sql.Open, and you must import the driver yourself.
 //
-// Each database of the kit is a new, empty schema (on MySQL a database) whose name begins with
-// "bustest_". The user needs permission to create it. The kit drops it at the end of the test. Connect
-// directly: a pooler would not keep the session's schema.
+// Each of the kit's databases is a new, empty schema (a database on MySQL) with the prefix
+// "bustest_", which is dropped when the test ends. The database user needs the privilege to create
+// it. Connect directly, because a connection pooler would not preserve the session's schema.
 //
-// The server has its own clock, so the kit then runs in real time, and not in a synctest bubble.
+// The server has its own clock, so the kit runs in real time and cannot be used in a synctest
+// bubble.
 func WithDatabase(driver, dsn string) Option {
 	return option(func(c *settings) { c.server = &address{driver, dsn} })
 }
 
-// WithoutInbox runs the kit's bus without an inbox. Handled ids are kept in memory, and dead
-// letters are published. With [WithConfig] the file decides, and it must not have an inbox.
+// WithoutInbox runs the kit's bus without an inbox, so handled IDs are kept in memory and dead
+// letters are published. With [WithConfig], the config file must not have an inbox either.
 func WithoutInbox() Option { return option(func(c *settings) { c.noInbox = true }) }
 
-// WithPatience sets how long [Kit.Settle] waits before it fails the test. The default is 30 days in
-// a synctest bubble and 10 seconds outside. Zero or less means the default.
+// WithPatience sets the timeout after which [Kit.Settle] fails the test. The default is 30 days in
+// a synctest bubble and 10 seconds outside one. Zero or a negative value selects the default.
 func WithPatience(d time.Duration) Option { return option(func(c *settings) { c.patience = d }) }

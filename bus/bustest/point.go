@@ -7,28 +7,29 @@ type Point string
 
 // The points, in the order in which an event passes them.
 const (
-	// Recorded: the row is inserted, the transaction open.
+	// Recorded means that the row has been inserted, but the transaction is still open.
 	Recorded = Point(crash.Recorded)
-	// Committed: the transaction is committed, the relay not yet woken.
+	// Committed means that the transaction has committed, but the relay has not been woken.
 	Committed = Point(crash.Committed)
-	// Claimed: the row is read by a relay that holds its lease.
+	// Claimed means that the relay holding the lease has read the row.
 	Claimed = Point(crash.Claimed)
-	// Sent: the transport has accepted the event, its row is not yet marked.
+	// Sent means that the transport has accepted the event, but its row is not yet marked.
 	Sent = Point(crash.Sent)
-	// Marked: the row is marked as published.
+	// Marked means that the row has been marked as published.
 	Marked = Point(crash.Marked)
-	// Delivered: the event has reached the consumer, its handler is not yet called.
+	// Delivered means that the event has reached the consumer, but not yet its handler.
 	Delivered = Point(crash.Delivered)
-	// Handled: the handler has returned nil, the inbox's transaction is open.
+	// Handled means that the handler has returned nil, but the inbox transaction is still open.
 	Handled = Point(crash.Handled)
-	// InboxCommitted: the inbox's transaction is committed, the event not yet acknowledged.
+	// InboxCommitted means that the inbox transaction has committed, but the event is not yet
+	// acknowledged.
 	InboxCommitted = Point(crash.InboxCommitted)
-	// Acked: the event is acknowledged to the transport.
+	// Acked means that the event has been acknowledged to the transport.
 	Acked = Point(crash.Acked)
 )
 
-// Called is between the two steps of a handler of bus.Call: the first has returned nil, and the
-// inbox's transaction has not begun. Other handlers do not pass it.
+// Called is between the two steps of a bus.Call handler: the first step has returned nil, but the
+// inbox transaction has not begun. Other handlers never reach it.
 const Called = Point(crash.Called)
 
 // allPoints returns the points that every event passes, in order.

@@ -6,9 +6,9 @@ import (
 	"github.com/seambus/seambus/internal/db/dialect"
 )
 
-// Pool returns a pool of pgx on the database of [Kit.DB], for code under test that uses pgx. The
-// kit closes it at the end of the test. Pool fails the test unless [WithDatabase] names PostgreSQL.
-// With the driver "pgx", handlers can also use pgxinbox.Tx.
+// Pool returns a pgx pool for the same database as [Kit.DB], for code under test that uses pgx. The
+// kit closes it when the test ends. Pool fails the test unless [WithDatabase] specifies PostgreSQL.
+// With the "pgx" driver, handlers can also use pgxinbox.Tx.
 func (k *Kit) Pool() *pgxpool.Pool {
 	k.tb.Helper()
 	if k.server == nil || k.server.product != dialect.Postgres {

@@ -109,9 +109,9 @@ func (k *Kit) hook(l *life) crash.HookFunc {
 	}
 }
 
-// Start runs the kit's bus and the relay of its outbox, until the test ends or [Kit.Stop]. It
-// returns when all subscriptions are open. After an injected crash the bus is started again. Start
-// fails the test if the bus cannot start.
+// Start runs the kit's bus and relay until the test ends or [Kit.Stop] is called. It returns once
+// all subscriptions are open, and fails the test if the bus cannot start. The bus is restarted
+// after an injected crash.
 func (k *Kit) Start() {
 	k.tb.Helper()
 	k.checkHandlers()
@@ -149,10 +149,10 @@ func (k *Kit) nextBus() *bus.Bus {
 	return k.bus
 }
 
-// Run runs fn as a process of the code under test, until the test ends or [Kit.Stop]; these cancel
-// ctx. After an injected crash Run calls fn again. fn creates its buses and outboxes on
-// [Kit.Transport], runs them with ctx, and returns when they have ended. If fn returns earlier, the
-// test fails. Run does not wait until fn is ready.
+// Run runs fn as a simulated process of the code under test, and calls it again after an injected
+// crash. fn should create its buses and outboxes on [Kit.Transport], run them with ctx, and return
+// once they have stopped. ctx is canceled when the test ends or [Kit.Stop] is called, and the test
+// fails if fn returns before that. Run does not wait for fn to become ready.
 func (k *Kit) Run(fn func(ctx context.Context) error) {
 	p := &k.processes
 	w := new(watchers)
@@ -237,9 +237,9 @@ func (p *processes) waitForCalls() {
 	}
 }
 
-// Stop ends everything that [Kit.Start] and [Kit.Run] have started. It fails the test if a process
-// returns an error, or does not end within [WithPatience]. The kit calls Stop at the end of the
-// test. Start may be called again after Stop.
+// Stop stops everything started by [Kit.Start] and [Kit.Run]. It fails the test if a process
+// returns an error or does not exit within the [WithPatience] timeout. The kit calls Stop when the
+// test ends. Start may be called again afterward.
 func (k *Kit) Stop() {
 	k.tb.Helper()
 	p := &k.processes
@@ -283,10 +283,10 @@ func (k *Kit) Crash() {
 	}
 }
 
-// CrashAt kills the next process that reaches p, once, and starts it again. Events that it had in
-// flight are delivered again when its leases have expired. If the test itself reaches p while it
-// records, only that call is interrupted: see [Kit.Record] and [Kit.Do]. CrashAt fails the test if
-// p is not one of the constants of [Point].
+// CrashAt kills the next process that reaches p, once, and restarts it. Its in-flight events are
+// redelivered when its leases expire. If the test itself reaches p while recording, only that call
+// is interrupted; see [Kit.Record] and [Kit.Do]. CrashAt fails the test if p is not one of the
+// [Point] constants.
 func (k *Kit) CrashAt(p Point) {
 	k.tb.Helper()
 	if all := append(allPoints(), Called); !slices.Contains(all, p) {

@@ -21,14 +21,16 @@ const (
 	realPause    = 20 * time.Millisecond
 )
 
-// Settle waits until no event is in flight, no event waits for a retry, the functions of [bus.Watch] have
-// returned, and every watched outbox is empty. Rows that the broker refused permanently do not count, nor do events that are scheduled for
-// later; see [Kit.Advance]. Neither do events and deadlines of sagas that wait for a dead letter, but
-// Settle waits for their next try, up to 30 seconds. In a synctest bubble this takes as much virtual time as the
-// retries need.
+// Settle waits until all work is done: no event is in flight or waiting for a retry, all
+// [bus.Watch] functions have returned, and every watched outbox is empty. In a synctest bubble,
+// this takes as much virtual time as the retries need.
 //
-// Settle fails the test and says what is left if [WithPatience] has passed. It fails at once if a
-// process has ended by itself, or if no process runs that could finish the work.
+// Settle ignores rows that the broker has permanently rejected, and events scheduled for later (see
+// [Kit.Advance]). It also ignores saga events and deadlines that are blocked by a dead letter,
+// although it waits up to 30 seconds for their next attempt.
+//
+// After the [WithPatience] timeout, Settle fails the test and reports the remaining work. It fails
+// immediately if a process has exited unexpectedly, or if no running process could finish the work.
 func (k *Kit) Settle() {
 	k.tb.Helper()
 	if k.order != nil {

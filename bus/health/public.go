@@ -11,12 +11,13 @@ import (
 	"github.com/seambus/seambus/bus"
 )
 
-// Public serves [LivePath] and [ReadyPath] for b as JSON, with the methods GET and HEAD. It opens no
-// port, and works before, while and after b runs.
+// Public returns a handler that serves [LivePath] and [ReadyPath] for b as JSON, for GET and HEAD
+// requests. It does not open a port, and works whether or not b is running.
 //
-// The answers name the parts that have a problem, but contain no error texts. Public logs the text
-// instead, when a part begins to have a problem. A probe before the start or after a clean stop is
-// normal, so it is not logged. Concurrent requests share one check. If log is nil, nothing is logged.
+// Responses list the unhealthy components but contain no error messages. Instead, Public logs the
+// error when a component becomes unhealthy. Probes before startup or after a clean shutdown are
+// expected, so they are not logged. Concurrent requests share one check. If log is nil, nothing is
+// logged.
 func Public(b *bus.Bus, log *slog.Logger) http.Handler {
 	if log == nil {
 		log = slog.New(slog.DiscardHandler)

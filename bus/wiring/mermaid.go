@@ -5,8 +5,8 @@ import (
 	"strings"
 )
 
-// Mermaid returns the description as a Mermaid flowchart. GitHub and GitLab draw it if it is in a
-// code block marked "mermaid".
+// Mermaid returns the description as a Mermaid flowchart, which GitHub and GitLab render in a
+// "mermaid" code block.
 func (b Bus) Mermaid() string {
 	var t strings.Builder
 	t.WriteString("flowchart LR\n")

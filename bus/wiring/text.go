@@ -8,7 +8,7 @@ import (
 	"strings"
 )
 
-// String returns the description as text, with one or two lines per part.
+// String returns the description as text, with one or two lines per component.
 func (b Bus) String() string {
 	var t strings.Builder
 	line := func(indent int, what, name string, more ...string) {

@@ -1,10 +1,9 @@
-// Package wiring describes the parts of a bus and their connections, as text, JSON or a diagram.
-// bus.Describe and package config create the description. It contains no secrets.
+// Package wiring describes a bus's components and how they are connected, as text, JSON or a
+// diagram. Get a description from bus.Bus.Describe or package config. It never contains secrets.
 package wiring
 
-// Bus describes a bus with its databases, outboxes, inbox and subscriptions. Unknown parts are
-// missing: a configuration file does not contain handlers, and a program without a configuration
-// file has no names for its databases.
+// Bus describes a bus with its databases, outboxes, inbox and subscriptions. Unknown details are
+// omitted: a config file does not list handlers, and databases have no names without a config file.
 type Bus struct {
 	// Service is the CloudEvents source of published events.
 	Service string `json:"service,omitempty"`
@@ -13,15 +12,15 @@ type Bus struct {
 	// TopicNames and GroupNames are the names on the broker, as transport.Namer returns them.
 	TopicNames map[string]string `json:"topic_names,omitempty"`
 	GroupNames map[string]string `json:"group_names,omitempty"`
-	// Topics has the transport of each topic that chooses one. During a change of broker it has the old
-	// and then the new one.
+	// Topics maps each topic that selects its own transport to that transport. During a change of
+	// broker, it lists the old transport and then the new one.
 	Topics map[string][]string `json:"topics,omitempty"`
 	// Log is set if a transport keeps its messages in one of the databases.
 	Log *Log `json:"log,omitempty"`
 	// Databases are the databases of the configuration.
 	Databases []Database `json:"databases,omitempty"`
 	Outboxes  []Outbox   `json:"outboxes,omitempty"`
-	// Inbox is the inbox of the bus. It is nil if handled ids are kept in memory.
+	// Inbox is nil if the bus keeps handled IDs in memory.
 	Inbox         *Inbox         `json:"inbox,omitempty"`
 	Subscriptions []Subscription `json:"subscriptions"`
 }
@@ -29,7 +28,7 @@ type Bus struct {
 // Database is a database with its name in the configuration.
 type Database struct {
 	Name string `json:"name"`
-	// URL does not contain the user, the password and the parameters.
+	// URL omits the user, password and parameters.
 	URL string `json:"url"`
 }
 
@@ -66,21 +65,22 @@ type Subscription struct {
 	// type is registered.
 	Handled []string `json:"handled,omitempty"`
 	Ignored []string `json:"ignored,omitempty"`
-	// HandlesAny is true if the subscription has a handler of bus.OnAny. Handled does not list its types.
+	// HandlesAny is true if the subscription has a bus.OnAny handler, whose types are not listed in
+	// Handled.
 	HandlesAny bool `json:"handles_any,omitempty"`
 	// Middleware is the chain around the handler, the outermost first.
 	Middleware []string `json:"middleware"`
 
 	Concurrency int `json:"concurrency"`
-	// RateLimit is the limit of the group in events a second, or zero.
+	// RateLimit is the group's limit in events per second, or zero.
 	RateLimit float64 `json:"rate_limit,omitempty"`
-	// Timeout is the limit of a handler call, and LongestDelay the longest time between two
-	// attempts, for example "30s". Without a timeout it is "0s".
+	// Timeout limits each handler call, and is "0s" if there is no limit. LongestDelay is the
+	// maximum backoff between attempts. Both are durations such as "30s".
 	Timeout      string `json:"timeout"`
 	Attempts     int    `json:"attempts"`
 	LongestDelay string `json:"longest_delay"`
 	// DeadLetters says where dead letters are stored.
 	DeadLetters string `json:"dead_letters"`
-	// OnDead says what happens to later events of the key: "pass" or "hold".
+	// OnDead is "hold" if a dead letter blocks later events with the same key, or else "pass".
 	OnDead string `json:"on_dead"`
 }

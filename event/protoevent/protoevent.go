@@ -1,7 +1,6 @@
-// Package protoevent lets events be protobuf messages. A topic can carry them alone or together
-// with events in JSON.
+// Package protoevent encodes events as protobuf messages. A topic can mix protobuf and JSON events.
 //
-// An event embeds its generated message and adds the wire name and the partition key:
+// To define an event, embed the generated message and add a wire name and partition key:
 //
 //	type OrderPlaced struct{ *shopv1.OrderPlaced }
 //
@@ -10,11 +9,11 @@
 //
 //	var Orders = event.NewTopic("orders", OrderPlaced{}, OrderCancelled{}).WithCodec(protoevent.Codec{})
 //
-// Event types that embed no protobuf message are still encoded as JSON. The optional methods
-// AggregateVersion, EventID, SchemaVersion and Validate work as for any event.
+// Event types that do not embed a protobuf message are still encoded as JSON. The optional methods
+// AggregateVersion, EventID, SchemaVersion and Validate work as they do for any event.
 //
-// To find out whether a change of a .proto file breaks other programs, use `buf breaking`;
-// docs/reference/contracts.md shows how.
+// Use `buf breaking` to detect incompatible changes to .proto files; see
+// docs/reference/contracts.md.
 package protoevent
 
 import (
@@ -28,8 +27,8 @@ import (
 	"github.com/seambus/seambus/event"
 )
 
-// Codec encodes events that embed a protobuf message, in protobuf's binary format. Pass it to
-// [event.Topic.WithCodec]. It is an [event.TypeCodec].
+// Codec encodes events that embed a protobuf message, using the binary wire format. Pass it to
+// [event.Topic.WithCodec]. The topic's other event types keep their previous codec.
 type Codec struct{}
 
 // ContentType returns "application/protobuf", the media type of CloudEvents' protobuf binding.
@@ -41,8 +40,8 @@ func (Codec) Encodes(rt reflect.Type) bool {
 	return ok
 }
 
-// MessageName returns the full name of the protobuf message that events of type rt embed. Package
-// contract uses it.
+// MessageName returns the full name of the protobuf message embedded in rt. It is used to generate
+// contract files.
 func (Codec) MessageName(rt reflect.Type) string {
 	field, ok := embedded(rt)
 	if !ok {
@@ -52,9 +51,9 @@ func (Codec) MessageName(rt reflect.Type) string {
 	return string(m.ProtoReflect().Descriptor().FullName())
 }
 
-// Sample returns an event of type rt whose message has the values that value returns for its
-// fields. zero shows the type of a field. Lists, maps, enums and booleans stay empty. Package
-// contract uses it to find the fields of the partition key.
+// Sample returns an event of type rt whose message fields are set by calling value with each
+// field's name and zero value. Lists, maps, enums and booleans are left empty. Contract checks use
+// it to find the fields that make up the partition key.
 func (Codec) Sample(rt reflect.Type, value func(field string, zero any) any) any {
 	v := reflect.New(rt).Elem()
 	if field, ok := embedded(rt); ok {
@@ -83,8 +82,8 @@ func fill(m protoreflect.Message, path string, outer []protoreflect.FullName, va
 	}
 }
 
-// Marshal encodes the message that v embeds. One build of a program encodes equal messages as equal
-// bytes. It returns an error if the embedded message is nil.
+// Marshal encodes the message embedded in v. The encoding is deterministic within one build of a
+// program. It returns an error if the embedded message is nil.
 func (Codec) Marshal(v any) ([]byte, error) {
 	m, ok := v.(proto.Message)
 	if !ok {
