@@ -87,7 +87,7 @@ func TestIncompleteUpgradesAreRefused(t *testing.T) {
 		"no function":           {[]event.UpgradeStep{event.Upgrade[priceV0, price](nil)}, "want a function"},
 		"a cycle": {[]event.UpgradeStep{
 			toCents, event.Upgrade(func(priceV1) priceV0 { return priceV0{} }),
-		}, "circle"},
+		}, "cycle"},
 	} {
 		if _, err := topic.TryUpgrades(tc.steps...); err == nil || !strings.Contains(err.Error(), tc.want) {
 			t.Errorf("%s: got %v, want %q", name, err, tc.want)

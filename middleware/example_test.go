@@ -11,7 +11,7 @@ import (
 	"github.com/seambus/seambus/middleware"
 )
 
-func ExampleRetry() {
+func Example() {
 	retry, err := middleware.Retry(middleware.RetryPolicy{MaxAttempts: 3, InitialDelay: time.Millisecond})
 	if err != nil {
 		log.Fatal(err)

@@ -45,7 +45,7 @@ func ExampleBus_Mermaid() {
 	//   broker --> t1
 	//   s1["group billing<br>order.placed"]
 	//   t1 --> s1
-	//   s1 -. gives up .-> d1["topic orders_billing_dead"]
+	//   s1 -. dead-letters .-> d1["topic orders_billing_dead"]
 }
 
 // Special characters in the names of topics and groups are escaped in labels.
