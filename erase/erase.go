@@ -1,23 +1,23 @@
-// Package erase removes the content of events from all tables of Seambus: payloads, headers, error
-// texts, operators' notes, and the states of sagas. Ids, keys, types, versions and times stay, because
-// deduplication and order need them. The command `seambus erase` calls [Events]; see
-// docs/operations/erase.md.
+// Package erase removes the content of events from all Seambus tables, for example to honor a
+// request to delete personal data. It removes payloads, headers, error texts, operator notes and
+// saga states. IDs, keys, types, versions and timestamps are kept, because deduplication and
+// ordering depend on them. `seambus erase` calls [Events]; see docs/operations/erase.md.
 //
-// The services may be running. So Events searches, erases, and searches again: an event may have moved
-// to another table meanwhile. The report says what the last search has found.
+// Services can keep running. Because an event may move to another table in the meantime, Events
+// searches again after erasing, and the report describes the result of the last search.
 //
 // # What is removed
 //
-//   - In an outbox: the payload, the error text, and all headers except the id of the event that
+//   - In an outbox: the payload, the error text, and all headers except the ID of the event that
 //     caused this one.
-//   - In the transport sql: payload and headers.
+//   - In the sql transport: payload and headers.
 //   - In an inbox: the payload and its checksum, headers, error texts, failed attempts, and an
 //     operator's note on the dead letter's cause.
 //   - The errors that processes report to `seambus status`.
 //   - The whole copy for watchers.
-//   - In the audit: the reasons and details of earlier commands about the event.
+//   - In the audit log: the reasons and details of earlier commands about the event.
 //   - In sagas: events that wait for the start of their instance. Erasing a key also removes the
-//     instance with this id.
+//     instance with this ID.
 package erase
 
 import (
@@ -40,31 +40,31 @@ import (
 type Service struct {
 	// Name is the service's name in the report.
 	Name string
-	// Outboxes are the tables of its outboxes, and Logs those of the transport sql.
+	// Outboxes are the tables of its outboxes, and Logs those of its sql transport.
 	Outboxes, Logs []Tables
 	// Inbox is the database of its inbox and sagas, or nil.
 	Inbox *sql.DB
-	// Transport is asked which events wait, and how long it keeps events. If it is nil and there are no
-	// Logs, the report says that this is unknown.
+	// Transport is queried for waiting events and for its retention. If it is nil and there are no
+	// Logs, the report lists these as unknown.
 	Transport transport.Transport
 	// Subscriptions adds groups that have no inbox or may never have run.
 	Subscriptions []transport.Subscription
 }
 
-// Tables names a set of tables.
+// Tables identifies a set of tables.
 type Tables struct {
 	DB *sql.DB
 	// Prefix is the prefix of the tables. Default: "seambus_".
 	Prefix string
 }
 
-// Order says what to erase.
+// Order is a request that specifies what to erase.
 type Order struct {
-	// Keys selects all events of these partition keys, and the saga instances with these ids. IDs
+	// Keys selects all events of these partition keys, and the saga instances with these IDs. IDs
 	// selects single events. Together they must have between 1 and 1,000 values.
 	Keys, IDs []string
-	// Topics limits the order to these topics and their dead letters, and leaves out saga instances.
-	// Default: all.
+	// Topics limits the request to these topics and their dead letters, and excludes saga
+	// instances. Default: all.
 	Topics []string
 	// Retired are groups that will not run again. No event waits for them, unless their inbox has parked it.
 	Retired []transport.Subscription
@@ -73,8 +73,8 @@ type Order struct {
 	Unhandled bool
 	// DryRun searches and changes nothing.
 	DryRun bool
-	// By and Why say who gives the order, and the reason. They are required unless DryRun is set. The
-	// audits keep them, so they must not contain personal data.
+	// By identifies the operator, and Why states the reason. Both are required unless DryRun is
+	// set. They are stored in the audit logs, so they must not contain personal data.
 	By, Why string
 }
 
@@ -84,12 +84,12 @@ const (
 	maxRounds = 4
 )
 
-// Events erases what the order selects. A nil error does not mean that all is gone: check
-// [Report].Complete.
+// Events erases the events that o selects. A nil error does not mean that everything was erased;
+// check [Report].Complete.
 //
-// Events changes each event in a short transaction of its own. If a
-// database cannot be read at the start, it changes nothing. After any other error, call it again: it
-// continues with what is left. Inside an inbox transaction it returns [inbox.ErrNested].
+// Each event is erased in its own short transaction. If a database can't be read at the start,
+// nothing is changed. After any other error, call Events again to erase the rest. Inside an inbox
+// transaction it returns [inbox.ErrNested].
 func Events(ctx context.Context, services []Service, o Order) (*Report, error) {
 	if inbox.Tx(ctx) != nil {
 		return nil, fmt.Errorf("erase: %w", inbox.ErrNested)

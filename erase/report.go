@@ -8,14 +8,15 @@ import (
 	"github.com/seambus/seambus/internal/safetext/errtext"
 )
 
-// Report is the result of an order. It contains no content of events.
+// Report is the result of an erasure. It contains no event content.
 type Report struct {
 	// Complete is true if the last search found no content in the given tables, and there are no Doubts.
 	Complete bool   `json:"complete"`
 	Items    []Item `json:"items"`
-	// Brokers says for people what the brokers still have, and for how long.
+	// Brokers contains human-readable descriptions of what the brokers still store, and for how
+	// long.
 	Brokers []string `json:"brokers,omitempty"`
-	// Doubts say for people what could not be checked, and what to do.
+	// Doubts are human-readable descriptions of what could not be checked, and what to do about it.
 	Doubts []string `json:"doubts,omitempty"`
 }
 
@@ -28,11 +29,11 @@ type Item struct {
 	Key    string `json:"key,omitempty"`
 	Type   string `json:"type,omitempty"`
 	Result Result `json:"result"`
-	// Places has the states before the erasure.
+	// Places contains the states before the erasure.
 	Places []Place `json:"places"`
 }
 
-// Result says what an order has done with an [Item].
+// Result is the outcome of an erasure for an [Item].
 type Result string
 
 // The results.

@@ -20,21 +20,23 @@ import (
 	"github.com/seambus/seambus/transport"
 )
 
-// Replay returns a subscriber that delivers parked events instead of messages of a broker. It
-// delivers the events of each redriven key one after the other, and several keys at once. It
-// supports one Subscribe. Call it after the group has subscribed at the broker, because it tells
-// [Operator.Backfill] that the group gets all further events.
+// Replay returns a subscriber that delivers parked events, such as redriven dead letters, instead
+// of messages from a broker. Events with the same key are delivered sequentially, and different
+// keys concurrently. It supports a single Subscribe call. Call it after the group has subscribed at
+// the broker, because it signals to [Operator.Backfill] that the group will receive all further
+// events.
 //
-// Its messages must pass this inbox's Middleware for the same group, which removes the parked event
-// in the handler's transaction. After a nack, the event is delivered again after its delay, and
-// before later events of its key. A dead letter stays; with [Inbox.Hold] it ends the replay of its
-// key.
+// Its messages must go through this inbox's Middleware for the same group, which removes the parked
+// event in the handler's transaction. After a nack, the event is redelivered after its delay, ahead
+// of later events with the same key. A dead letter stays parked and, with [Inbox.Hold], stops the
+// replay of its key.
 //
-// [Inbox.Run] stores whether a plain router replays. If it does not, redrives, repairs and backfills
-// refuse its group. Without Run they only warn.
+// [Inbox.Run] records whether a standalone router uses Replay. If it does not, redrives, repairs
+// and backfills for its group are rejected. Without Run, they only warn.
 //
-// In a plain router, each handler of a topic needs a Replay for its own group, and a second handler
-// that reads from it. That handler must not return messages; record them in an outbox instead.
+// In a standalone router, each handler of a topic needs a Replay for its own group, and a second
+// handler that reads from it. That handler must not return messages; record them in an outbox
+// instead.
 //
 //	replay, err := in.Replay(transport.SubscriberConfig{Group: "kitchen"})
 //	router.AddMiddleware(in.Middleware("kitchen"))

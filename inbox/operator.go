@@ -11,14 +11,15 @@ import (
 	store "github.com/seambus/seambus/internal/store/inboxstore"
 )
 
-// Operator has the methods with which operators and their tools read and change an inbox. They work
-// on the database, so they need no running handler, and they cover all groups that use it.
+// Operator inspects and changes an inbox on behalf of operators and their tools. Its methods work
+// directly on the database, so they need no running handler and cover all groups that use it.
 //
-// [Inbox] embeds an Operator, so call the methods on the inbox: in.Redrive(ctx, order). Give a tool
-// &in.Operator if it needs nothing else. Only [New] makes a usable Operator; do not copy it.
+// [Inbox] embeds an Operator, so call the methods on the inbox: in.Redrive(ctx, order). Pass
+// &in.Operator to a tool that needs nothing else. Only [New] creates a usable Operator; do not copy
+// it.
 //
 //   - Find dead letters: [Operator.Parked], [Operator.Causes], [Operator.Select].
-//   - Decide about them: [Operator.Redrive], [Operator.Discard].
+//   - Resolve them: [Operator.Redrive], [Operator.Discard].
 //   - End the wait for a retry: [Operator.TryNow], [Operator.GiveUp].
 //   - Stop a subscription: [Operator.Pause], [Operator.Resume].
 //   - Handle past events: [Operator.Backfill], [Operator.HandleAgain].

@@ -25,17 +25,19 @@ import (
 	"github.com/seambus/seambus/transport"
 )
 
-// Put stores letter until an operator redrives or discards it. The message's bytes and metadata do
-// not change. Put returns after the commit. Inside an inbox transaction it returns [ErrNested],
-// because a rollback would lose the letter.
+// Put stores a dead letter until an operator redrives or discards it. The message's payload and
+// metadata are stored unchanged, and Put returns after the commit. Inside an inbox transaction it
+// returns [ErrNested], because a rollback would lose the dead letter.
 //
-// If the same event (group, source and id) has a letter already, Put replaces it. If another process is
-// handling the event, Put waits for the result. Put stores nothing if the event was handled or
-// discarded meanwhile. With the context of the failed message, it also stores nothing if the event
-// was redriven or parked meanwhile. A letter without an id gets the message's UUID or, if that is
-// empty too, a new id. A letter without a source gets a suffix if its id is in use for a message whose
-// headers name another source. The dead letter of a delivery also gets a suffix if its ID belongs to an event
-// with another key and other content.
+// Put replaces an existing dead letter for the same event (group, source and ID). If another
+// process is handling the event, Put waits for the result. It stores nothing if the event has been
+// handled or discarded in the meantime or, when called with the failed message's context, if it has
+// been redriven or parked.
+//
+// A dead letter without an ID is assigned the message's UUID, or a new ID if that is empty too. A
+// suffix is added to the ID if the dead letter has no source and the ID is in use for a message
+// whose headers specify another source, or if the dead letter comes from a delivery and the ID
+// belongs to an event with a different key and content.
 func (in *Inbox) Put(ctx context.Context, letter *event.DeadLetter) error {
 	return in.put(ctx, letter, putOptions{inRouter: consume.InPlainRouter(ctx)})
 }
@@ -179,11 +181,12 @@ func remember(p *store.Parked, history []event.Failure, attempts int) {
 	p.History = history
 }
 
-// Hold returns a store for dead letters that also holds their keys. All inboxes of the group on
-// this database park later events of such a key behind the dead letter, and acknowledge them. After
-// an operator has redriven or discarded the letter, the parked events are handled in order, and
-// then new ones again. A letter without a key holds no other event. With [Inbox.Put] the key is not
-// held. In a plain router, call [Inbox.Replay] for the group of the handler's ids.
+// Hold returns a dead-letter store that preserves ordering by blocking the key of each dead letter,
+// which [Inbox.Put] does not do. All inboxes of the group on this database park later events with
+// that key and acknowledge them. Once an operator has redriven or discarded the dead letter, the
+// parked events are handled in order, followed by new ones. A dead letter without a key blocks
+// nothing. In a standalone router, call [Inbox.Replay] for the group under which the handler's IDs
+// are stored.
 func (in *Inbox) Hold() event.DeadLetters { return holding{in} }
 
 type holding struct{ in *Inbox }
@@ -193,12 +196,13 @@ func (h holding) Put(ctx context.Context, letter *event.DeadLetter) error {
 	return h.in.put(ctx, letter, putOptions{holds: letter != nil && letter.Key != "", inRouter: consume.InPlainRouter(ctx)})
 }
 
-// Delay parks the event of msg for d, and later events of its key behind it. Use it if the
-// transport cannot delay the message for so long. Delay returns when the event is parked; this
-// costs no attempt. It also returns true, and parks nothing, if the event was handled or parked
-// in the meantime. It returns false for an event that [Inbox.Replay] delivers. Such an event is already
-// parked, so nack it with any delay. Outside a router, it fails for an event whose returned messages
-// may be unpublished (see [Inbox.Middleware]).
+// Delay parks the event in msg for d, and later events with the same key behind it. Use it if the
+// transport can't delay a message that long. The delay does not count toward the retry limit.
+//
+// Delay returns true once the event is parked, or if it was handled or parked in the meantime. It
+// returns false for an event delivered by [Inbox.Replay], which is already parked, so you can nack
+// it with any delay. Outside a router, it fails for an event whose returned messages may be
+// unpublished (see [Inbox.Middleware]).
 func (in *Inbox) Delay(msg *message.Message, d time.Duration) (parked bool, err error) {
 	if in == nil {
 		return false, fmt.Errorf("inbox: delay: %w", nilcheck.ErrInbox)

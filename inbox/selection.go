@@ -16,23 +16,24 @@ import (
 	store "github.com/seambus/seambus/internal/store/inboxstore"
 )
 
-// ErrChanged is returned by [Operator.Select] if the filter no longer selects the events of a seal.
+// ErrChanged is returned by [Operator.Select] if the filter no longer matches the events that the
+// confirmation token was issued for.
 var ErrChanged = errors.New("the selected events have changed")
 
-// Selection describes the events that a [Filter] has matched at one moment. Show it to an operator, and then give
-// its Filter to an [Order].
+// Selection is a snapshot of the events that match a [Filter]. Show it to an operator as a preview,
+// and then use its Filter in an [Order].
 type Selection struct {
-	// Filter matches only these events. It leaves out one that becomes a dead letter again.
+	// Filter matches only these events. It excludes any that are dead-lettered again.
 	Filter Filter
-	// Sequences has the sequence of each event, in the order in which an order takes them: ascending, or
-	// for stale events by their versions.
+	// Sequences contains each event's sequence number in processing order: ascending, or by version
+	// for stale events.
 	Sequences []int64
-	// Groups counts the events of each group and topic, and Errors those of each reason. Causes counts dead
-	// letters by their cause, and has the reason of the first one. Each list begins with the largest count.
-	// It has only the first 1,000 distinct values.
+	// Groups counts the events by group and topic, and Errors counts them by reason. Causes counts
+	// dead letters by cause, with the reason of the first one. Each list is sorted by descending
+	// count and covers only the first 1,000 distinct values.
 	Groups, Errors, Causes []Tally
-	// Seal is a short text with which a later call of [Operator.Select] finds exactly these events, also in
-	// another process.
+	// Seal is a confirmation token. Pass it to a later [Operator.Select] call, in any process, to
+	// select exactly these events.
 	Seal string
 }
 
@@ -44,10 +45,12 @@ type Tally struct {
 	Count int    `json:"count"`
 }
 
-// Select returns the events that match f. If f has a Limit, it returns only the first ones by their sequence.
+// Select returns the events that match f. If f has a Limit, it returns only the first ones by their
+// sequence.
 //
-// seal is empty, or the Seal of an earlier selection with the same filter. Select then leaves out events that
-// were parked later. It returns [ErrChanged] unless the others are exactly those of the earlier selection.
+// seal is either empty or the confirmation token ([Selection].Seal) of an earlier selection with
+// the same filter. With a token, Select excludes events that were parked later, and returns
+// [ErrChanged] unless the rest are exactly the events of the earlier selection.
 func (op *Operator) Select(ctx context.Context, f Filter, seal string) (Selection, error) {
 	if seal != "" {
 		var last, latest int64
@@ -132,8 +135,9 @@ func (all tallies[K]) largestFirst() []Tally {
 // lettersAtOnce is for how many letters one statement of [Operator.Behind] counts.
 const lettersAtOnce = 5000
 
-// Behind counts the events that wait behind the dead letters with these sequences. each has their number for
-// each letter. total counts an event once, also if it waits behind two of the letters.
+// Behind counts the events blocked by the dead letters with these sequence numbers. each contains
+// the count per dead letter. total counts every event once, even if two of the dead letters block
+// it.
 func (op *Operator) Behind(ctx context.Context, letters ...int64) (each map[int64]int, total int, _ error) {
 	each, lanes := make(map[int64]int), make(map[store.Lane]int)
 	for some := range slices.Chunk(letters, lettersAtOnce) {

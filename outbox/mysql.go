@@ -16,14 +16,17 @@ import (
 	store "github.com/seambus/seambus/internal/store/outboxstore"
 )
 
-// OpenMySQL is sql.Open("mysql", dsn) for a pool in whose transactions you record events. The program must
-// import github.com/go-sql-driver/mysql. The pools of the configuration file need no such call.
+// OpenMySQL replaces sql.Open("mysql", dsn) for a pool that you record events with. The program
+// must import github.com/go-sql-driver/mysql. Databases in the config file are already opened this
+// way.
 //
-// On MySQL and MariaDB, the connections of this pool write recorded events at the commit. So the events of a
-// key get the order of their commits. [Outbox.Record] refuses an event with a key in any other pool.
+// The pool's connections buffer recorded events and write them at commit time, which is how events
+// with the same key are published in commit order on MySQL and MariaDB. In any other pool,
+// [Outbox.Record] rejects events that have a partition key.
 //
-// Until the commit, a transaction buffers about 4 MiB of events in memory, and the rest in a temporary file in
-// [os.TempDir]. If that file cannot be written, Record fails once the buffer exceeds 64 MiB.
+// Until the commit, a transaction buffers about 4 MiB of events in memory, and the rest in a
+// temporary file in [os.TempDir]. If that file cannot be written, Record fails once the buffer
+// exceeds 64 MiB.
 func OpenMySQL(dsn string) (*sql.DB, error) {
 	unused, err := sql.Open("mysql", dsn) // the only way to find a driver by its name
 	if err != nil {

@@ -10,14 +10,14 @@ import (
 	"github.com/seambus/seambus/internal/safetext/errtext"
 )
 
-// Observe reports the number and age of the outbox's rows as metrics on p, until stop is called.
-// docs/tables/metrics.md lists the names. Observe needs no running relay; one process per outbox is
-// enough, for example `seambus metrics --listen`. It uses the name and logger from [WithName] and
-// [WithLogger].
+// Observe exports the number and age of the outbox's rows as metrics on p until stop is called. The
+// metrics are listed in docs/tables/metrics.md. Observe does not need a running relay, and one
+// process per outbox is enough, for example `seambus metrics --listen`. It uses the name and logger
+// from [WithName] and [WithLogger].
 //
-// Observe reads the database when p collects, at most every 5 seconds and for at most 4 seconds. If
-// the database does not answer, Observe logs the error, sets seambus_outbox_reader_up to 0 and
-// leaves out the other gauges. stop waits for a query that is running.
+// The database is queried when p collects, at most every 5 seconds and with a 4-second timeout. If
+// the query fails, Observe logs the error, sets seambus_outbox_reader_up to 0 and omits the other
+// gauges. stop waits for a running query.
 func (op *Operator) Observe(p metric.MeterProvider) (stop func() error, err error) {
 	reader := metrics.NewReader(metrics.DefaultEvery, func(ctx context.Context) (metrics.Unpublished, error) {
 		s, err := op.Status(ctx)

@@ -14,22 +14,22 @@ import (
 	"github.com/seambus/seambus/outbox/internal/relay"
 )
 
-// Status is the number and the age of the unfinished rows.
+// Status describes the number and age of the rows that have not been published.
 type Status struct {
 	Depth
 	// Oldest is the time since the oldest pending or held row was recorded or replayed. It is zero
 	// if no row waits.
 	Oldest time.Duration
-	// Backlog is true if Oldest is more than a minute only because a key has many rows, which the relay
-	// publishes one after the other. It is always false if published rows are deleted at once.
+	// Backlog is true if Oldest exceeds a minute only because one key has many rows, which the
+	// relay must publish sequentially. It is always false if the retention is zero.
 	Backlog bool
 }
 
-// Status reads the status from the database. Failed rows do not count for Oldest.
+// Status reads the status from the database. Failed rows do not count toward Oldest.
 func (op *Operator) Status(ctx context.Context) (Status, error) { return op.StatusUpTo(ctx, 0) }
 
-// StatusUpTo is like [Operator.Status], but no count is higher than most. So it is as fast with a
-// million waiting rows as with a few. Zero means no limit.
+// StatusUpTo is like [Operator.Status], but caps each count at most, so it stays fast with millions
+// of waiting rows. Zero means no cap.
 func (op *Operator) StatusUpTo(ctx context.Context, most int) (Status, error) {
 	d, err := op.store.Unpublished.Depth(ctx, most)
 	var t time.Time
@@ -60,8 +60,8 @@ type Filter struct {
 	Type  string `json:"type,omitempty"`
 	Key   string `json:"key,omitempty"`
 	ID    string `json:"id,omitempty"`
-	// Cause selects the events that a handler recorded while it handled the event with this id. No
-	// index helps to find them.
+	// Cause selects the events that a handler recorded while it handled the event with this ID.
+	// This field is not indexed.
 	Cause string    `json:"cause,omitempty"`
 	Since time.Time `json:"since,omitzero"` // recorded then or later
 	Until time.Time `json:"until,omitzero"` // recorded before then
@@ -118,8 +118,9 @@ type Row struct {
 	NotBefore, LastAttempt, Published time.Time
 }
 
-// Rows returns the rows that match f, in the order in which they were recorded. No index has Type,
-// Cause or Until: with only these, all rows between After and UpTo are read until Limit rows are found.
+// Rows returns the rows that match f in the order they were recorded. Type, Cause and Until are not
+// indexed, so a filter with only these fields scans the rows between After and UpTo until it has
+// found Limit matches.
 func (op *Operator) Rows(ctx context.Context, f Filter) ([]Row, error) {
 	f.Limit = cmp.Or(f.Limit, defaultRows)
 	found, err := op.store.Operations.List(ctx, store.Filter(f))
@@ -146,7 +147,7 @@ func (op *Operator) Latest(ctx context.Context) (int64, error) {
 	return top, nil
 }
 
-// Records are what an outbox knows of some events.
+// Records contains what an outbox has stored about a set of events.
 type Records struct {
 	Rows  []Row  // without payloads
 	Audit []Note // newest first; the entry of a replay does not name its events
@@ -159,8 +160,8 @@ const (
 	causesAtOnce = 16
 )
 
-// Records returns what the outbox knows of the events with these ids. It needs three statements for
-// each hundred events, so it is faster than to ask for each event.
+// Records returns what the outbox has stored about the events with these IDs. It runs three
+// statements per hundred events, which is faster than looking up each event separately.
 func (op *Operator) Records(ctx context.Context, ids ...string) (r Records, err error) {
 	for some := range slices.Chunk(ids, idsAtOnce) {
 		if err := op.records(ctx, &r, some); err != nil {
@@ -188,8 +189,8 @@ func (op *Operator) records(ctx context.Context, r *Records, ids []string) error
 	return err
 }
 
-// RowsCausedBy is like [Operator.Rows], and selects only the rows that handlers recorded while they
-// handled the events with these ids, one at least. It ignores Filter.Newest.
+// RowsCausedBy is like [Operator.Rows], but selects only rows that handlers recorded while handling
+// the events with these IDs. Pass at least one ID. Filter.Newest is ignored.
 func (op *Operator) RowsCausedBy(ctx context.Context, f Filter, ids ...string) (all []Row, err error) {
 	f.Limit = cmp.Or(f.Limit, defaultRows)
 	for some := range slices.Chunk(ids, causesAtOnce) {
@@ -202,8 +203,8 @@ func (op *Operator) RowsCausedBy(ctx context.Context, f Filter, ids ...string) (
 	return all, nil
 }
 
-// Messages returns the rows with these numbers ([Row] Sequence) as the messages that a relay sends. It
-// leaves out rows that the outbox does not have. The message of a discarded or erased row is nil.
+// Messages returns the rows with these sequence numbers as the messages that a relay would publish.
+// Rows that do not exist are omitted. The message of a discarded or erased row is nil.
 func (op *Operator) Messages(ctx context.Context, sequences ...int64) (map[int64]*message.Message, error) {
 	rows, err := op.store.History.BySequence(ctx, sequences)
 	if err != nil {
@@ -220,10 +221,10 @@ func (op *Operator) Messages(ctx context.Context, sequences ...int64) (map[int64
 	return all, nil
 }
 
-// Rate returns how many events were recorded in the time within before now. This time is an hour. If
-// more than 3,000 events were recorded in the last hour, Rate counts only the latest 3,000, and
-// within is the time that they took. Published rows that are deleted do not count, so within is not
-// longer than the retention; it is zero if no published rows are kept.
+// Rate returns the number of recently recorded events and the window, ending now, in which they
+// were counted. The window is one hour, or the span of the latest 3,000 events if that is shorter.
+// Deleted rows can't be counted, so the window never exceeds the retention, and is zero if
+// published rows are not kept.
 func (op *Operator) Rate(ctx context.Context) (events int, within time.Duration, err error) {
 	rows, events, oldest, err := op.store.History.Recorded(ctx, dialect.RateRows, min(dialect.RateTime, op.cfg.retention))
 	if err != nil {

@@ -12,9 +12,9 @@ import (
 	"github.com/seambus/seambus/internal/events/topicnames"
 )
 
-// Step is a function of a saga, and says when it is called. [Start], [On], [AfterEnd],
-// [OnDeadline] and [Ignore] create steps. After a rollback a function is called again, so it should
-// change only its instance and the database of inbox.Tx.
+// Step is a saga function together with its trigger. Create steps with [Start], [On], [AfterEnd],
+// [OnDeadline] and [Ignore]. A function is called again after a rollback, so it should change only
+// its instance and the database behind inbox.Tx.
 type Step[S any] struct {
 	trigger
 
@@ -36,31 +36,32 @@ const (
 	onDeadline = "OnDeadline"
 )
 
-// NoInstance is the result of a step's function for the id if the event belongs to no instance. The
-// event then counts as handled, and nothing is stored for it.
+// NoInstance is returned by a step's id function for an event that belongs to no instance. The
+// event counts as handled, and nothing is stored for it.
 const NoInstance = "\x00no instance"
 
 var errNilFunc = errors.New("a function is nil")
 
-// Start is like [On], but the event also starts the instance if it has not started. fn then gets the
-// zero state. A saga may have several such steps; the first event starts the instance.
+// Start is like [On], but the event also starts the instance if it has not started. fn then
+// receives the zero state. A saga may have several such steps; the first event starts the instance.
 //
-// If an open instance gets a second start event, the Start step runs again, on the existing state.
-// A saga does not compare the versions of events, so none of its events becomes stale. An instance
-// keeps at most 100 early events, and notes at most 100 late ones. Further ones become dead
-// letters.
+// If an open instance receives a second start event, the Start step runs again, on the existing
+// state. A saga does not compare the versions of events, so none of its events becomes stale. An
+// instance keeps at most 100 early events, and records at most 100 late ones. Further ones become
+// dead letters.
 func Start[S any, E event.Event](topic *event.Topic, id func(E) string, fn func(context.Context, *Instance[S], E) error) Step[S] {
 	s := On(topic, id, fn)
 	s.starts = true
 	return s
 }
 
-// On calls fn for each event of type E whose instance is open. id returns the instance's id: printable
-// text of 1 to 255 bytes, or [NoInstance]. With any other id the event becomes a dead letter.
+// On calls fn for each event of type E whose instance is open. id must return the instance's ID, as
+// 1 to 255 bytes of printable text, or [NoInstance]. Any other value dead-letters the event.
 //
-// An event that comes before the start is stored. fn then runs directly after the start, in its
-// transaction; an error of fn counts for the start event. So an event that always fails prevents the
-// start, until fn is fixed or the event is erased. For an event after the end see [AfterEnd].
+// An event that arrives before the instance has started is stored, and fn runs right after the
+// start step, in the same transaction. An error from fn then fails the start event, so an early
+// event that always fails prevents the start until fn is fixed or the event is erased. For events
+// that arrive after the instance has finished, see [AfterEnd].
 func On[S any, E event.Event](topic *event.Topic, id func(E) string, fn func(context.Context, *Instance[S], E) error) Step[S] {
 	s := eventStep(onEvent, topic, fn)
 	if id == nil {
@@ -82,9 +83,9 @@ func Ignore[S any, E event.Event](topic *event.Topic) Step[S] {
 	return s
 }
 
-// AfterEnd calls fn in place of the [Start] or [On] of E if the instance has finished, for example to
-// refund a late payment. fn may record events and change the state. The instance stays finished. By
-// default the instance only notes the type and id of such an event.
+// AfterEnd calls fn instead of the [Start] or [On] of E if the instance has finished, for example
+// to refund a late payment. fn may record events and change the state. The instance stays finished.
+// By default the instance only records the type and ID of such an event.
 func AfterEnd[S any, E event.Event](topic *event.Topic, fn func(context.Context, *Instance[S], E) error) Step[S] {
 	return eventStep(afterEnd, topic, fn)
 }
@@ -105,11 +106,11 @@ func eventStep[S any, E event.Event](kind string, topic *event.Topic, fn func(co
 	return s
 }
 
-// OnDeadline calls fn when the deadline of this name has passed; see [Instance.SetDeadline]. The name
-// must match [a-z0-9][a-z0-9-]{0,29}.
+// OnDeadline calls fn when the deadline of this name has passed; see [Instance.SetDeadline]. The
+// name must match [a-z0-9][a-z0-9-]{0,29}.
 //
-// If an event that was recorded after the deadline arrives first, fn runs in that event's transaction.
-// An error of fn then counts for that event too.
+// If an event that was recorded after the deadline arrives first, fn runs in that event's
+// transaction. An error from fn then fails that event too.
 func OnDeadline[S any](name string, fn func(context.Context, *Instance[S]) error) Step[S] {
 	s := Step[S]{trigger: trigger{kind: onDeadline, name: name}, err: topicnames.Check("deadline", name)}
 	if fn == nil {

@@ -20,35 +20,40 @@ import (
 
 // Order is an operator's request for a repair.
 type Order struct {
-	// By and Why say who gives the order, and the reason. They are required unless DryRun is set.
+	// By identifies the operator, and Why states the reason. Both are required unless DryRun is
+	// set.
 	By, Why string
 	// DryRun counts the events and changes nothing.
 	DryRun bool
-	// OutOfOrder also repairs keys of which the group already has a later event, or lacks an earlier one that
-	// the repair leaves out: one from before [Options] Since, or one from before the group began that
-	// may wait on a broker such as SQS. The missing events then reach the handler whatever their
-	// versions, and may overwrite newer data with older data. OutOfOrder also stores events as stale of
-	// which it is unknown whether their ids were reused.
+	// OutOfOrder repairs a key even if that breaks its ordering: because the group already has a
+	// later event, or is missing an earlier one that the repair excludes (one from before [Options]
+	// Since, or one from before the group began that may still be queued on a broker such as SQS).
+	// The missing events then reach the handler regardless of their versions, and may overwrite
+	// newer data with older data. OutOfOrder also stores events as stale if their IDs may have been
+	// reused.
 	OutOfOrder bool
 }
 
-// Repair is like [Compare], and then parks the missing events in the inbox of their group. The group handles
-// them once, and before further events of their keys. It need not be running. The report shows the state
-// before the repair.
+// Repair is like [Compare], and then parks the missing events in the inbox of their group. The
+// group handles each of them once, before further events with the same key, and does not have to be
+// running. The report shows the state before the repair.
 //
-// Repair includes events that are unknown only because the broker does not say whether it has them, whatever
-// their age. If it does have them, the inbox drops its copies. If the broker never shows its events, as SQS,
-// they leave no doubt in the report once they are all repaired.
+// Repair also includes events, of any age, that are unknown only because the broker does not reveal
+// whether it still has them. If it does, the inbox drops those copies as duplicates. On a broker
+// that can't be inspected, such as SQS, they no longer count as a doubt in the report once they
+// have all been repaired.
 //
-// If the group has applied another event with the id of a missing one, Repair stores the missing one as a
-// stale event. A redrive of stale events then applies it once; see [inbox.Operator.Redrive].
+// If the group has applied another event with the ID of a missing one, Repair stores the missing
+// one as a stale event. A redrive of stale events then applies it once; see
+// [inbox.Operator.Redrive].
 //
-// A missing event also becomes stale if it follows a higher version of its key, or if only an orphan can
-// have given the group a higher version.
+// A missing event also becomes stale if it follows a higher version of its key, or if only an
+// orphan can have given the group a higher version.
 //
-// If the repair of a group fails, Repair continues with the others, and returns the report with the error.
-// Live events of that group may then wait until Repair is called again; see [inbox.Operator.Repair]. Repair
-// refuses a plain Watermill router that is known not to replay parked events, also in a dry run.
+// If the repair of a group fails, Repair continues with the others, and returns the report with the
+// error. Live events of that group may then wait until Repair is called again; see
+// [inbox.Operator.Repair]. Repair rejects a standalone Watermill router that is known not to replay
+// parked events, even in a dry run.
 func Repair(ctx context.Context, services []Service, o Options, order Order) (*Report, error) {
 	err := check(services, &o)
 	if !order.DryRun && !dialect.Signed(order.By, order.Why) {

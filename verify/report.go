@@ -8,7 +8,7 @@ import (
 	"github.com/seambus/seambus/internal/safetext/errtext"
 )
 
-// Status sums up a group or a report. The worst one that applies counts.
+// Status summarizes a group or a report. If several statuses apply, the worst one is used.
 type Status string
 
 // The statuses, from best to worst.
@@ -16,11 +16,13 @@ const (
 	// Complete means that each compared event is applied, stale, discarded or ignored, or that the group began
 	// with new events after it.
 	Complete Status = "complete"
-	// Waiting means that nothing is lost, but events are on their way, failed, dead or held.
+	// Waiting means that nothing is lost, but events are in transit, failed, dead-lettered or
+	// blocked.
 	Waiting Status = "waiting"
 	// Unknown means that something could not be checked.
 	Unknown Status = "unknown"
-	// Missing means that a group lacks events, or that a producer lacks events that a group has applied.
+	// Missing means that a group is missing events, or that a group has applied events that are
+	// missing from their producer's outbox.
 	Missing Status = "missing"
 )
 
@@ -33,7 +35,8 @@ type Report struct {
 	Groups []Group `json:"groups"`
 	// UnreadTopics have events, but no group in the given services. They make the status [Unknown].
 	UnreadTopics []string `json:"unread_topics,omitempty"`
-	// Doubts say for people what could not be checked, apart from the doubts of each group.
+	// Doubts are human-readable descriptions of what could not be checked, excluding the doubts of
+	// individual groups.
 	Doubts []string `json:"doubts,omitempty"`
 }
 
@@ -44,8 +47,8 @@ type Group struct {
 	Topic   string `json:"topic"`
 	Group   string `json:"group"`
 	Status  Status `json:"status"`
-	// KeptFrom is set if an outbox may have deleted selected events from before this time, or the inbox
-	// their ids. The counts say nothing about them.
+	// KeptFrom is set if an outbox may have deleted selected events from before this time, or the
+	// inbox may have deleted their IDs. The counts do not cover those events.
 	KeptFrom time.Time `json:"kept_from,omitzero"`
 
 	Applied   int64 `json:"applied"`
@@ -56,23 +59,24 @@ type Group struct {
 	Stale     int64 `json:"stale"`     // came after a later version, or a snapshot contains it
 	Discarded int64 `json:"discarded"` // by an operator, in the outbox or the inbox
 	Ignored   int64 `json:"ignored"`   // the group does not handle the type, or has noted its end in a change of broker
-	// BeforeGroup counts the events that the group has left out, because it began with new ones.
+	// BeforeGroup counts the events that the group skipped because it began with new events.
 	BeforeGroup int64 `json:"before_group,omitempty"`
 	Missing     int64 `json:"missing"`
 	Unknown     int64 `json:"unknown"` // Doubts has the reasons, unless a repair has settled them
 
-	// InInbox counts those of OnItsWay that the inbox has stored. They need no broker any more.
+	// InInbox counts the OnItsWay events that the inbox has stored, which no longer depend on the
+	// broker.
 	InInbox int64 `json:"in_inbox,omitempty"`
 	// Orphans counts applied events that their producer's outbox should still have, but does not.
 	Orphans int64 `json:"orphans"`
 	// Overtaken counts the missing events that can no longer be handled in order.
 	Overtaken int64 `json:"overtaken"`
-	// Repaired counts the events that [Repair] has given to the group, or would give in a dry run. Refused
-	// counts those that need [Order] OutOfOrder.
+	// Repaired counts the events that [Repair] has parked for the group, or would park in a dry
+	// run. Refused counts those that require [Order] OutOfOrder.
 	Repaired int64 `json:"repaired"`
 	Refused  int64 `json:"refused"`
-	// Reused counts the missing events whose ids the group has applied for other events. [Repair] stores
-	// them as stale events, which take effect only after a redrive.
+	// Reused counts the missing events whose IDs the group has applied for other events. [Repair]
+	// stores them as stale events, which take effect only after a redrive.
 	Reused int64 `json:"reused"`
 	// Changed counts the applied events of which an outbox has a copy with other content, such as a
 	// follow-up event with a timestamp that was recorded again after a restore. Such a copy is not
@@ -85,11 +89,11 @@ type Group struct {
 	OrphanEvents  []Event `json:"orphan_events,omitempty"`
 	RefusedEvents []Event `json:"refused_events,omitempty"`
 	ChangedEvents []Event `json:"changed_events,omitempty"`
-	// Doubts say for people what could not be checked.
+	// Doubts are human-readable descriptions of what could not be checked.
 	Doubts []string `json:"doubts,omitempty"`
 }
 
-// Event names an event in a report.
+// Event identifies an event in a report.
 type Event struct {
 	ID     string `json:"id"`
 	Source string `json:"source"`
@@ -98,19 +102,21 @@ type Event struct {
 	Type string `json:"type,omitempty"`
 	// Overtaken is true if the group has applied or parked a later event of the key.
 	Overtaken bool `json:"overtaken,omitempty"`
-	// Reused is true if the group has applied another event with this id.
+	// Reused is true if the group has applied another event with this ID.
 	Reused bool `json:"reused,omitempty"`
-	// Refusal says for people why [Repair] leaves the event's key alone. It is set only in RefusedEvents.
+	// Refusal is a human-readable reason why [Repair] skips the event's key. It is set only in
+	// RefusedEvents.
 	Refusal string `json:"refusal,omitempty"`
-	// Dropped describes this event, and Applied the one that the group has applied under its id. They are
-	// set only in ChangedEvents, and if Reused is true.
+	// Dropped describes this event, and Applied the one that the group has applied under its ID.
+	// They are set only in ChangedEvents, and if Reused is true.
 	Dropped *Origin `json:"dropped,omitempty"`
 	Applied *Origin `json:"applied,omitempty"`
 }
 
-// Origin describes one of two events with the same id.
+// Origin describes one of two events with the same ID.
 type Origin struct {
-	// Place names the event's outbox for people. It is empty if no outbox has the event any more.
+	// Place is a human-readable name for the event's outbox. It is empty if the event is no longer
+	// in any outbox.
 	Place string `json:"place,omitempty"`
 	// Key is empty if the event has none, or if it is unknown.
 	Key string `json:"key"`

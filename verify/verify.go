@@ -1,65 +1,74 @@
-// Package verify answers the question "did everything arrive?". [Compare] checks the events in outboxes
-// against the records in inboxes, while the services run or are stopped. [Repair] gives a group the events
-// that it has missed. The command `seambus verify` calls both; see docs/operations/restore.md.
+// Package verify checks that every event has reached its consumers, for example after a database
+// restore or a broker failure. [Compare] reconciles the events in outboxes with the records in
+// inboxes, whether or not the services are running. [Repair] delivers the events that a group has
+// missed. `seambus verify` calls both; see docs/operations/restore.md.
 //
-// An event is missing if these facts were read in this order: the outbox has published it, the broker
-// does not have it for the group, and the group has no record of it. A group writes its record before it
-// acknowledges an event, so an event that moves on meanwhile is found in one of these places.
+// An event is reported as missing if three checks hold, in this order: the outbox has published it,
+// it is not waiting for the group on the broker, and the group has no record of it. Because a group
+// writes its record before it acknowledges an event, an event that is in transit during the
+// comparison is always found by one of the checks.
 //
 // # Unknown events
 //
-// A broker may not show its waiting messages. An event that does not arrive from it is unknown
-// until a later event of its key has arrived. An event is also unknown in these cases:
+// Some brokers can't be inspected for waiting messages. An event that has not arrived from such a
+// broker is unknown until a later event with the same key arrives. An event is also unknown in
+// these cases:
 //
-//   - The --config of a service is missing, or a database or broker cannot be read.
-//   - Producer and consumer have different transports or prefixes.
-//   - The group has skipped a step of a change of broker, so the other broker may have the event.
-//   - The group has no inbox, or keeps its dead letters outside the inbox.
-//   - The inbox may have deleted the event's id, because the event is older than the inbox's
-//     retention, or because an operator has run inbox forget. An old event is only left out if the
-//     group is known to have read the topic at its time.
-//   - The event was recorded before the group's first start. A group with begin_with: new has
-//     chosen to leave such events out, so they count as "before the group's time", and the status
-//     can be complete. But an event does not count as left out if the relay published it more than
-//     a minute after the group's first start.
-//   - The group used to ignore the event's type, and a deployment has begun to handle it. The
-//     command cannot tell which release got the events that were waiting during the deployment. If
-//     the broker does not report the age of its oldest waiting event, all earlier events of this
+//   - A service's --config is missing, or a database or broker can't be read.
+//   - The producer and consumer use different transports or prefixes.
+//   - The group skipped a step while switching brokers, so the event may be on the other broker.
+//   - The group has no inbox, or stores its dead letters outside the inbox.
+//   - The inbox may have deleted the event's ID, because the event is older than the inbox's
+//     retention or an operator ran `seambus inbox forget`. An old event is excluded from the
+//     comparison only if the group is known to have been reading the topic at the time.
+//   - The event was recorded before the group first started. A group with begin_with: new skips
+//     such events on purpose, so they are counted separately ([Group].BeforeGroup) and the status
+//     can still be complete. This does not apply to an event that the relay published more than a
+//     minute after the group first started.
+//   - The group used to ignore the event's type, and a deployment added a handler for it. There is
+//     no way to tell which release received the events that were waiting during the deployment. If
+//     the broker does not report the age of its oldest waiting event, all earlier events of that
 //     type are unknown.
 //
-// # Events that the outbox has deleted
+// # Expired events
 //
-// These events cannot be compared. The status is unknown if the group may have missed some: it was
-// further behind than the broker keeps events, and was not repaired in time; or it has not run since
-// they were published. The first doubt ends after 28 days. [Options] Since leaves that time out.
+// Events that the outbox has deleted can't be compared. The status is unknown if the group may have
+// missed some of them, either because its lag exceeded the broker's retention and it was not
+// repaired in time, or because it has not run since they were published. The first of these doubts
+// expires after 28 days. Use [Options] Since to exclude the period.
 //
-// # Orphans that are not a loss
+// # Orphans
 //
-// In two cases the command can report an event as an orphan although nothing was lost:
+// An orphan is an event that a group has applied but that is missing from its producer's outbox,
+// typically because the producer's database was restored from a backup. In two cases, an event can
+// be reported as an orphan even though nothing was lost:
 //
-//   - The event was sent with Bus.Publish, and an outbox has other events with the same topic and
+//   - It was sent with Bus.Publish, and an outbox contains other events with the same topic and
 //     source.
-//   - The group handled the event very late, and the outbox's retention has deleted it since. "Very
-//     late" means that the group had already handled an event of another key that was newer by more
-//     than half of this retention. This affects only events whose id does not tell their age: those
-//     that a handler or a saga has recorded, and those with your own EventID.
+//   - The group handled it very late, and it has since expired from the outbox. "Very late" means
+//     that the group had already handled an event with another key that was newer by more than half
+//     of the outbox's retention. This affects only events whose IDs contain no timestamp: those
+//     recorded by a handler or saga, and those with your own EventID.
 //
-// # Ids that were used twice
+// # Reused IDs
 //
-// A group drops each event whose id it already has. The comparison checks whether that event was a
-// copy:
+// If an event reuses a known ID with both a different key and different content, the inbox
+// dead-letters it under a derived ID, and the comparison finds it there. Otherwise a group drops an
+// event whose ID it already has. The comparison checks whether a dropped event really was a
+// duplicate:
 //
-//   - An event with another key is missing. A repair stores it as a stale event.
-//   - An event with other content and the derived id of a follow-up event is handled, and listed as
-//     changed.
-//   - An event with other content and any other id is missing. A repair stores it as a stale event.
-//   - An encrypted event is unknown if a second outbox has its id too.
-//   - An encrypted event with a later time is unknown if its id is not a UUID of version 4, 7 or 8.
-//     A repair out of order stores it as a stale event.
-//   - An event is unknown if a dead letter, a stale event or a discarded event has its id and
-//     another key.
+//   - If its key differs, it is missing. A repair stores it as a stale event.
+//   - If its content differs and it has the derived ID of a follow-up event, it counts as handled
+//     and is listed as changed.
+//   - If its content differs and it has any other ID, it is missing. A repair stores it as a stale
+//     event.
+//   - If it is encrypted and a second outbox also contains its ID, it is unknown.
+//   - If it is encrypted, has a later timestamp, and its ID is not a version 4, 7 or 8 UUID, it is
+//     unknown. An out-of-order repair stores it as a stale event.
+//   - If a dead letter, stale event or discarded event has the same ID and a different key, it is
+//     unknown.
 //
-// The keys of a group with a decoder are not compared, because a decoder may change them.
+// Keys are not compared for a group with a decoder, because the decoder may change them.
 package verify
 
 import (
@@ -81,36 +90,37 @@ type Service struct {
 	Outboxes []Outbox
 	// Inbox is the database of the service's inbox, or nil.
 	Inbox *sql.DB
-	// Transport is asked what still waits for the service's groups. If it is nil, published events that
-	// have not arrived are unknown.
+	// Transport is queried for the events that are still waiting for the service's groups. If it is
+	// nil, published events that have not arrived are unknown.
 	Transport transport.Transport
 	// Broker is an optional name for the broker and the prefix of its topics. If a producer and a
 	// consumer have different names, events that have not arrived are unknown and are not repaired.
 	Broker string
-	// Subscriptions are compared in addition to those that the inbox knows. Name those that have no
+	// Subscriptions are compared in addition to those that the inbox knows. List those that have no
 	// inbox or may never have run.
 	Subscriptions []transport.Subscription
-	// Retired are left out of this service's inbox. Unlike those of [Options], another service may run them.
+	// Retired subscriptions are ignored in this service's inbox. Unlike those in [Options], they
+	// may still be run by another service.
 	Retired []transport.Subscription
 }
 
-// Outbox names the tables of an outbox.
+// Outbox identifies the tables of an outbox.
 type Outbox struct {
 	DB *sql.DB
 	// Prefix is the prefix of the tables. Default: "seambus_".
 	Prefix string
-	// Name tells the outboxes of a service apart in the report. Default: its position, from 1.
+	// Name distinguishes a service's outboxes in the report. Default: its position, starting at 1.
 	Name string
 }
 
-// Options select what is compared. The zero value selects all that the outboxes still have.
+// Options select what is compared. The zero value selects everything that is still in the outboxes.
 type Options struct {
-	// Since leaves out events that were published before it. Until leaves out events that were recorded
-	// at that time or later. For orphans, both apply to the time of the effect.
+	// Since excludes events that were published before it. Until excludes events that were recorded
+	// at or after it. For orphans, both apply to the time when the event was handled.
 	Since, Until time.Time
 	// Topics and Groups select by name. Default: all.
 	Topics, Groups []string
-	// Retired are left out, because they will not run again.
+	// Retired subscriptions are ignored, because they will not run again.
 	Retired []transport.Subscription
 	// MaxIDs limits each list of events in the report, but no count and no repair. Default: 1,000.
 	MaxIDs int
@@ -118,13 +128,14 @@ type Options struct {
 	Progress func(topic, group string, done, total int64)
 }
 
-// Compare reports what each group has done with the events of the outboxes. It changes nothing. It returns
-// an error only if the arguments are invalid or ctx ends: what it cannot read is [Unknown] in the report.
+// Compare reports what each group has done with the events in the outboxes. It is read-only. It
+// returns an error only if the arguments are invalid or ctx is canceled; anything it can't read is
+// reported as [Unknown].
 //
-// A durable transport that is not a [transport.Peeker], such as SQS, does not show which events wait. Compare
-// then waits for the events that a group lacks: until none has arrived for 10 seconds, and at most for a minute.
-// It waits for all groups at the same time. An event that is left is missing if a later one of its key has
-// arrived, and otherwise unknown.
+// A durable transport that is not a [transport.Peeker], such as SQS, can't be inspected for waiting
+// events. Compare then waits, for all groups concurrently, until no outstanding event has arrived
+// for 10 seconds, and for at most a minute. An event that is still outstanding is missing if a
+// later event with the same key has arrived, and unknown otherwise.
 func Compare(ctx context.Context, services []Service, o Options) (*Report, error) {
 	if err := check(services, &o); err != nil {
 		return nil, fmt.Errorf("verify: %w", err)
