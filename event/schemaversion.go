@@ -24,6 +24,9 @@ func (t *Topic) WithStrictVersions() *Topic {
 }
 
 // checkVersion returns an error if a type with the version own must not get an event with the version sent.
+//
+// A higher major version is always rejected, because struct tags do not show whether a field matters.
+// A higher minor version is checked by its fields, because an exact match would reject compatible events.
 func (t *Topic) checkVersion(sent, own string) error {
 	if sent == own {
 		return nil

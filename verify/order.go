@@ -146,6 +146,8 @@ func inSnapshot(row *outboxstore.Entry, v inboxstore.KeyVersion) bool {
 }
 
 // hasLater compares the events of one outbox by their numbers, and those of different outboxes by time.
+// An outbox does not store which of two concurrent events was published first, so a repair of only the
+// lower-numbered one needs --out-of-order.
 func (c *comparison) hasLater(s *side, key uint64, seq, recorded int64) bool {
 	return s.latest[key].seq > seq || slices.ContainsFunc(c.sides, func(t *side) bool { return t != s && t.latest[key].recorded > recorded })
 }

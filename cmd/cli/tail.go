@@ -101,6 +101,8 @@ func (f *tailFlags) sources(c *cobra.Command, all *services, s *loadedService) (
 	case !errors.Is(err, errors.ErrUnsupported):
 		return nil, err
 	}
+	// Follow the outbox instead. On RabbitMQ, a temporary queue would make a topic without a group
+	// look as if it had one, and its events would be lost.
 	for _, at := range s.stores {
 		if at.set != dialect.SetOutbox {
 			continue

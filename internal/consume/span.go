@@ -51,6 +51,8 @@ type Span struct {
 }
 
 // Start starts a span and puts it into the context of msg. The caller must defer [Span.End].
+//
+// The parent is the span of Record rather than the relay's, which covers many rows and may be repeated.
 func (t *Tracer) Start(msg *message.Message) Span {
 	outer, options := msg.Context(), t.kind
 	if !t.silent {

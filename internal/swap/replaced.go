@@ -15,6 +15,7 @@ import (
 // topic's route has From or Force.
 
 // Broker identifies a broker independently of its address. Relays store it as JSON.
+// The address is not compared, because it can change for harmless reasons.
 type Broker struct {
 	// Kind is the result of [Kind].
 	Kind string `json:"broker"`

@@ -107,6 +107,7 @@ func (fs *Feeds) OnServer() bool { return fs.store.Shared() }
 
 // longBefore is how long before its start an event must have been published so that a process skips it. The
 // time of the event is from another machine, so the process also tells its watchers of a skipped event.
+// The publication time is used instead of the event's time, because the event may have waited in an outbox.
 const longBefore = 10 * time.Minute
 
 // Add adds a topic. Its watchers get each event that is copied from now on, unless it was published long ago.

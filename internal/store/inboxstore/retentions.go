@@ -40,6 +40,7 @@ const keptFrom = `CASE seambus_retentions.ids WHEN 0 THEN seambus_retentions.kep
   ELSE {server greatest}{sqlite max}(seambus_retentions.kept_from, excluded.began_at - seambus_retentions.ids / 1000) END`
 
 // SetRetention stores the retention of a subscription.
+// It is stored so that other processes can sweep a group that has stopped.
 func (s *Subscriptions) SetRetention(ctx context.Context, sub Subscription, r Retention) error {
 	expire := 0
 	if r.ExpireVersions {

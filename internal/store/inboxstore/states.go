@@ -50,7 +50,7 @@ const (
 	TryNow                     // an operator ends the delay
 	GiveUpNow                  // an operator ends the attempts
 	Redrive
-	Discard
+	Discard // the event then counts as handled, so a late duplicate cannot override the operator
 	DiscardStale
 	Erase
 	Forget
