@@ -69,7 +69,7 @@ func TestEventsOfAnUnreadTopicNeedNoGroup(t *testing.T) {
 
 func TestPublishOnMemoryWarnsOnceIfNoGroupReadsTheTopic(t *testing.T) {
 	t.Parallel()
-	const warning = `level=WARN msg="no group reads the topic, its events end with this process" topic=patients`
+	const warning = `level=WARN msg="no group reads the topic, its events are lost when this process exits" topic=patients`
 	s, log := loggedStack(t, "")
 	publishPatient(t, s)
 	publishPatient(t, s)

@@ -95,7 +95,7 @@ func TestRemovalThatLosesEventsNeedsDiscard(t *testing.T) {
 	const check = "check --config seambus.yaml"
 	want(check, exitOK, "warn   seambus.yaml:2: transport: group billing of topic orders has had no member for ")
 	want(check, exitOK, "new events are kept for it (2 are not handled): start this service\n")
-	want(check, exitOK, "(0 are not handled): start its service or, if no program uses the group any more, remove it with `seambus log remove`\n")
+	want(check, exitOK, "(0 are not handled): start its service or, if the group is no longer used, remove it with `seambus log remove`\n")
 	want(check, exitOK, "seambus.yaml: 2 warnings\n")
 	want(check+" --json", exitOK, `"ok": true`)
 

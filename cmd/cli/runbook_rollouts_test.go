@@ -95,7 +95,7 @@ func (r *rollout) roll(services string, step int, files ...int) {
 }
 
 // normalWait is what the runbook announces for step 2. It gives no advice.
-var normalWait = regexp.MustCompile(`change of broker waits.*(no producer is known to publish to new yet|came only on sql|finished the earlier events on sql)("|$)`)
+var normalWait = regexp.MustCompile(`change of broker waits.*(no producer is known to publish to new yet|arrived only on sql|finished the earlier events on sql)("|$)`)
 
 func (r *rollout) wantNoWarning() {
 	r.Helper()

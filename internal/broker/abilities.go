@@ -129,7 +129,7 @@ func (t Transport) Peek(ctx context.Context, topic, group string, see func(*mess
 	each := t.Each(topic)
 	for _, one := range each {
 		if len(each) > 1 && !one.Can(Peek) {
-			return fmt.Errorf("the topic is changing its broker, and %s does not show which events wait: %w", one.Capabilities().Name, errors.ErrUnsupported)
+			return fmt.Errorf("the topic is moving to another broker, and %s cannot list its waiting events: %w", one.Capabilities().Name, errors.ErrUnsupported)
 		}
 		p, err := as[transport.Peeker](one)
 		if err == nil {
@@ -164,7 +164,7 @@ func (t Transport) BeginWithNew(ctx context.Context, topic, group string) (began
 	for i, one := range t.Each(topic) {
 		b, err := as[transport.Beginner](one)
 		if errors.Is(err, errors.ErrUnsupported) {
-			err = fmt.Errorf("transport %q cannot leave out earlier events: %w", one.Capabilities().Name, errors.ErrUnsupported)
+			err = fmt.Errorf("transport %q cannot skip earlier events: %w", one.Capabilities().Name, errors.ErrUnsupported)
 		}
 		if err != nil {
 			return began, err

@@ -90,7 +90,7 @@ func (t *Late) run(ctx context.Context, log *slog.Logger, open Open) {
 		case now.err == nil && attempt > 1:
 			log.InfoContext(ctx, "broker connected")
 		case now.refused() && !before.refused() && attempt > 1:
-			log.ErrorContext(ctx, "broker refuses the settings", "error", errtext.Clean(now.err))
+			log.ErrorContext(ctx, "broker rejected the transport settings", "error", errtext.Clean(now.err))
 		}
 		if now.err == nil || !Pause(ctx, attempt) {
 			return

@@ -57,16 +57,16 @@ func (r Route) Check(caps map[string]transport.Capabilities) (found []*transport
 		if c, ok := caps[name]; !ok {
 			wrong(key, name, "is not the name of a transport", "choose from "+strings.Join(slices.Sorted(maps.Keys(caps)), ", "))
 		} else if r.From != "" && !c.Durable {
-			wrong(key, name, "is not durable, so it cannot take part in a live change", "leave out from")
+			wrong(key, name, "is not durable, so it cannot be used in a live broker change", "remove from")
 		}
 	}
 	check("transport", r.Transport)
 	switch {
 	case r.From == "":
 	case r.From == r.Transport:
-		wrong("from", r.From, "is also the new transport", "name the old one, or leave out from")
+		wrong("from", r.From, "is also the new transport", "specify the old transport, or remove from")
 	case r.Force:
-		wrong("from", r.From, "cannot be used with force, which gives up the old transport", "leave out one of them")
+		wrong("from", r.From, "cannot be combined with force, which abandons the old transport", "remove one of them")
 	default:
 		check("from", r.From)
 	}
@@ -76,7 +76,7 @@ func (r Route) Check(caps map[string]transport.Capabilities) (found []*transport
 const namePattern = `[a-z][a-z0-9-]{0,29}`
 
 // NameRule says which names [ValidName] accepts.
-const NameRule = "write up to 30 lower-case letters, digits and -, and begin with a letter"
+const NameRule = "use up to 30 lowercase letters, digits and hyphens, starting with a letter"
 
 // ValidName reports whether a transport may have this name.
 var ValidName = regexp.MustCompile(`^` + namePattern + `$`).MatchString
@@ -96,7 +96,7 @@ func NewRoutes(transports map[string]transport.Transport, fallback string, route
 	caps := make(map[string]transport.Capabilities)
 	for _, name := range slices.Sorted(maps.Keys(transports)) {
 		if !ValidName(name) {
-			errs = append(errs, fmt.Errorf("%.40q is not a valid name of a transport: %s", name, NameRule))
+			errs = append(errs, fmt.Errorf("%.40q is not a valid transport name: %s", name, NameRule))
 		}
 		if t := transports[name]; nilcheck.IsNil(t) {
 			errs = append(errs, fmt.Errorf("transport %.40q is nil (did you check the error from its constructor?)", name))
@@ -109,7 +109,7 @@ func NewRoutes(transports map[string]transport.Transport, fallback string, route
 	}
 	for _, topic := range slices.Sorted(maps.Keys(routes)) {
 		if topic == "" {
-			errs = append(errs, errors.New("the name of a topic is empty"))
+			errs = append(errs, errors.New("a topic name is empty"))
 		}
 		for _, e := range routes[topic].Check(caps) {
 			errs = append(errs, fmt.Errorf("topic %.80q: %w", topic, e))

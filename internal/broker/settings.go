@@ -76,7 +76,7 @@ func (s Settings) CreateMissing(ctx context.Context, needs transport.Needs) erro
 	if c, ok := s.given.(transport.Creator); ok {
 		return c.CreateMissing(ctx, needs)
 	}
-	return fmt.Errorf("the driver of %s cannot create topics or queues: use the broker's own tools", s.given.Scheme())
+	return fmt.Errorf("the %s driver cannot create topics or queues: use the broker's own tools", s.given.Scheme())
 }
 
 // Planner returns nil if the driver cannot tell what it would create.

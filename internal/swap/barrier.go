@@ -19,8 +19,8 @@ import (
 const countDelay = time.Minute
 
 var (
-	errOnlyCounts = errors.New("that broker only counts its messages, and must be empty a minute from now or later; or run `seambus swap status --record`")
-	errCannotTell = errors.New("that transport cannot tell: run `seambus swap status --record`")
+	errOnlyCounts = errors.New("that broker only reports a message count, which must be zero a minute from now or later; or run `seambus swap status --record`")
+	errCannotTell = errors.New("that transport cannot report its backlog: run `seambus swap status --record`")
 )
 
 // openGates opens the closed gates when the group has finished what the old transport has now.
@@ -79,7 +79,7 @@ func (b *barrier) passed(ctx context.Context, t broker.Transport) (bool, error) 
 			}
 		})
 		if err != nil {
-			return false, fmt.Errorf("that broker cannot be asked: %w", err)
+			return false, fmt.Errorf("cannot query that broker: %w", err)
 		}
 		b.left = left
 		return len(left) == 0, nil
@@ -91,7 +91,7 @@ func (b *barrier) passed(ctx context.Context, t broker.Transport) (bool, error) 
 			if n, err := t.Lag(ctx, b.Topic, b.Group); errors.Is(err, errors.ErrUnsupported) {
 				return false, fmt.Errorf("%w (%w)", errCannotTell, err)
 			} else if err != nil {
-				return false, fmt.Errorf("that broker cannot be asked: %w", err)
+				return false, fmt.Errorf("cannot query that broker: %w", err)
 			} else if n != 0 {
 				return false, errOnlyCounts
 			}

@@ -31,7 +31,7 @@ func (g *Group) NoteEnded(msg *message.Message) {
 		return
 	}
 	if err := g.Inbox.table.NoteEnded(context.WithoutCancel(msg.Context()), g.Subscription, msg, otherCopy); err != nil {
-		g.Log.Warn("end of an event not noted, its other copy may be tried too", "topic", g.Topic, "group", g.Group,
+		g.Log.Warn("could not record that an event is finished, its copy from the other broker may be handled too", "topic", g.Topic, "group", g.Group,
 			"event_id", msg.UUID, "error", errtext.Clean(dialect.Explain(err)))
 	}
 }

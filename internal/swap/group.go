@@ -102,5 +102,5 @@ func (g *Group) Admits(msg *message.Message) bool {
 }
 
 func unreadable(err error) error {
-	return fmt.Errorf("the table seambus_routes cannot be used: %w", dialect.Explain(err))
+	return fmt.Errorf("cannot use table seambus_routes: %w", dialect.Explain(err))
 }

@@ -76,7 +76,7 @@ func (f *follower) noteSkipped(ctx context.Context, msg *message.Message, m mark
 	if err == nil || dialect.TroubleOf(err).HidesTable() { // an inbox also works without the right to write the audit
 		return true
 	}
-	f.refuse(ctx, fmt.Errorf("a skipped copy cannot be written to the audit: %w", dialect.Explain(err)))
+	f.refuse(ctx, fmt.Errorf("cannot write a skipped copy to the audit log: %w", dialect.Explain(err)))
 	clock.Sleep(ctx, pollEvery)
 	return false
 }

@@ -97,7 +97,7 @@ func (p *Progress) Waits() error {
 	case len(p.Closed) > 0:
 		return fmt.Errorf("the group is not known to have finished the earlier events on %s", p.From)
 	case p.OldOnly != "":
-		return fmt.Errorf("events of %q came only on %s", p.OldOnly, p.From)
+		return fmt.Errorf("events from %q arrived only on %s", p.OldOnly, p.From)
 	case p.Passed == 0:
 		return fmt.Errorf("no producer is known to publish to %s yet", p.Transport)
 	}
@@ -134,8 +134,7 @@ func (p *Progress) refuses(want broker.Route, on string, m mark) error {
 	case slices.Contains(p.Open, c) && (c != Change{} || len(p.Closed) == 0):
 		return nil // a message without a mark may belong to any change
 	case !p.leadsHere(c):
-		return fmt.Errorf("a producer has moved from %s to %s, but the group moves from %s to %s: "+
-			"take the same steps, with the same names, in all services", c.From, c.To, p.From, p.Transport)
+		return fmt.Errorf("a producer has moved from %s to %s, but the group is moving from %s to %s: follow the same steps, with the same transport names, in all services", c.From, c.To, p.From, p.Transport)
 	}
 	return errGateClosed
 }

@@ -116,7 +116,7 @@ func (f *follower) watchInbox(ctx context.Context) {
 		var again <-chan time.Time
 		if all := f.spares.list(); len(all) > 0 {
 			if err := f.releaseKnown(ctx, all); err != nil {
-				f.refuse(ctx, fmt.Errorf("the inbox cannot be asked for the events of copies: %w", dialect.Explain(err)))
+				f.refuse(ctx, fmt.Errorf("cannot check the inbox for duplicate events: %w", dialect.Explain(err)))
 			}
 			again = time.After(lookEvery)
 		}

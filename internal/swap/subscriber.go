@@ -44,7 +44,7 @@ func (r router) Subscriber(cfg transport.SubscriberConfig) (transport.Subscriber
 func (s *Subscriber) Serve(g *Group) { s.group, g.routed = g, true }
 
 // NeedsInbox says why a group without an inbox cannot read two transports.
-const NeedsInbox = "a live change of broker needs an inbox, which drops the second copy of each event"
+const NeedsInbox = "a live change of broker needs an inbox to deduplicate events, which arrive from both brokers"
 
 // Subscribe returns the messages of all transports of the topic. The channel is closed when one of
 // them ends its subscription.

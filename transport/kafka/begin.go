@@ -128,8 +128,7 @@ func (b *beginning) ranSince(ctx context.Context, c *commits) (time.Time, error)
 	}
 	times, err := b.transport.timesAt(ctx, b.topic, last)
 	if err != nil {
-		return time.Time{}, fmt.Errorf("partitions %v have no commit, and it is unknown since when the group runs; "+
-			"set their offsets with kafka-consumer-groups.sh: %w", c.missing, err)
+		return time.Time{}, fmt.Errorf("partitions %v have no committed offset, and it is unknown when the group first ran; set their offsets with kafka-consumer-groups.sh: %w", c.missing, err)
 	}
 	var since time.Time
 	for _, at := range times {
@@ -194,7 +193,7 @@ func (b *beginning) pause(ctx context.Context) error {
 	if b.member != nil {
 		err := b.member.PollFetches(wait).Err()
 		if errors.Is(err, kerr.InconsistentGroupProtocol) || errors.Is(err, kerr.GroupMaxSizeReached) {
-			return fmt.Errorf("the group cannot be joined, stop its other clients: %w", err)
+			return fmt.Errorf("cannot join the group; stop its other clients: %w", err)
 		}
 	}
 	<-wait.Done()

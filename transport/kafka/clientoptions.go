@@ -61,11 +61,11 @@ func (c *config) checkClientOptions() (errs []error) {
 		default:
 			// franz-go refuses a dialer together with TLS. Nothing else tells that o is a dialer.
 			if c.TLS != nil && kgo.ValidateOpts(o) == nil && kgo.ValidateOpts(o, kgo.DialTLS()) != nil {
-				err = errors.New("kgo.Dialer would replace the setting tls")
+				err = errors.New("kgo.Dialer would override the tls setting")
 			}
 		}
 		if err != nil {
-			errs = append(errs, fmt.Errorf("client option %d: %w: leave it out", i+1, err))
+			errs = append(errs, fmt.Errorf("client option %d: %w: remove the option", i+1, err))
 		}
 	}
 	return errs
@@ -89,7 +89,7 @@ func checkHarmless(o kgo.Opt) error {
 	for _, name := range slices.Sorted(maps.Keys(harmful)) {
 		v := reflect.ValueOf(client.OptValue(harmful[name]))
 		if v.IsValid() && !v.IsZero() && (v.Kind() != reflect.Map || v.Len() > 0) {
-			return fmt.Errorf("kgo.%s would break order or delivery", name)
+			return fmt.Errorf("kgo.%s would break ordering or delivery guarantees", name)
 		}
 	}
 	return nil

@@ -63,5 +63,5 @@ func TestHarmfulClientOptionsAreRefused(t *testing.T) {
 		"DefaultProduceTopic", "ConsumeTopics", "ConsumeRegex", "ConsumePartitions")
 	s := settings(c)
 	s.TLS, s.ClientOptions = &kafka.TLSSettings{}, []kgo.Opt{kgo.Dialer(new(net.Dialer).DialContext)}
-	wants(t, s.Check(), "would replace the setting tls")
+	wants(t, s.Check(), "would override the tls setting")
 }

@@ -125,7 +125,7 @@ func (m *member) releaseDrained() {
 			continue
 		}
 		if err := m.commitBetweenRebalances(m.ctx); err != nil && m.ctx.Err() == nil {
-			m.log(slog.LevelWarn, "commit before the release of partitions failed", slog.Any("error", err))
+			m.log(slog.LevelWarn, "commit before releasing partitions failed", slog.Any("error", err))
 		}
 		m.committing <- struct{}{}
 		m.release(drained)

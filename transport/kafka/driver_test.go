@@ -63,5 +63,5 @@ func TestDriverNamesWhatIsWrong(t *testing.T) {
 	}
 	s := settings(c)
 	s.TLS, s.SASL, s.ProtocolVersion = &kafka.TLSSettings{Key: "k"}, &kafka.SASLSettings{User: "u"}, "seven"
-	wants(t, s.Check(), "tls: a certificate needs its key", "sasl: mechanism is missing", `protocol version "seven"`)
+	wants(t, s.Check(), "tls: a client certificate requires both cert and key", "sasl: mechanism is missing", `protocol version "seven"`)
 }

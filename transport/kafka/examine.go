@@ -129,8 +129,8 @@ func warnEach[T any](needs transport.Needs, items []T, check func(T) []string) {
 func (t *kafkaTransport) checkRoom(ctx context.Context, name string) error {
 	info, err := t.topics.get(ctx, name)
 	if err == nil && info.maxBytes < t.cfg.MaxMessageBytes {
-		err = fmt.Errorf("topic %q accepts batches of up to %d bytes, but messages of this transport may have %d: raise the topic's max.message.bytes, "+
-			"or lower max_message_bytes", name, info.maxBytes, t.cfg.MaxMessageBytes)
+		err = fmt.Errorf("topic %q accepts batches of up to %d bytes, but this transport may send messages of %d: raise the topic's "+
+			"max.message.bytes, or lower max_message_bytes", name, info.maxBytes, t.cfg.MaxMessageBytes)
 	}
 	return err
 }

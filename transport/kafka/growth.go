@@ -58,8 +58,7 @@ func (t *kafkaTransport) awaitGroups(ctx context.Context, name string, info *top
 		t.board.Disordered(t.cfg.ownTopic(name), "", fmt.Errorf("%s without waiting for %s, which had no members and no commits from Seambus; "+
 			"if such a group resumes, it may read the events of a key out of order", grew, nameGroups(groups.inactive)))
 	case groups.seen == 0:
-		t.board.Disordered(t.cfg.ownTopic(name), "", fmt.Errorf("%s, and this publisher sees none of its groups, "+
-			"so events of one key may overtake each other; see seambus deadletter list --stale", grew))
+		t.board.Disordered(t.cfg.ownTopic(name), "", fmt.Errorf("%s, and this publisher sees none of its groups, so events with the same key may be handled out of order; see seambus deadletter list --stale", grew))
 	}
 	info.partitions, info.growth = n, growth{}
 }

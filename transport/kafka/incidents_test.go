@@ -213,7 +213,7 @@ func TestLateCommitForADeletedTopicSkipsNothingOfTheNewOne(t *testing.T) {
 	publish(t, tr, topic, numbered("k", 2)...)
 	_, msgs = join(t, tr, topic, topic, 1)
 	expect(t, msgs, "k0").Ack()
-	awaitIncident(t, tr, transport.Loss, "created again")
+	awaitIncident(t, tr, transport.Loss, "recreated")
 }
 
 // An outbox pauses all topics after ErrUnavailable, and its workers wait for calls that hang.

@@ -91,7 +91,7 @@ func (a *SASLSettings) checkKeys(required []string, optional ...string) (errs []
 		case needed && !key.set:
 			errs = append(errs, &transport.SettingError{Key: "sasl." + key.name, Problem: "is missing", Remedy: "add it"})
 		case key.set && !needed && !slices.Contains(optional, key.name):
-			errs = append(errs, &transport.SettingError{Key: "sasl." + key.name, Problem: "has no effect with these settings of " + a.Mechanism, Remedy: "leave it out"})
+			errs = append(errs, &transport.SettingError{Key: "sasl." + key.name, Problem: "has no effect with these settings of " + a.Mechanism, Remedy: "remove it"})
 		}
 	}
 	return errs

@@ -20,7 +20,7 @@ func (t *kafkaTransport) Ping(ctx context.Context) error {
 		return fmt.Errorf("kafka: %w", transport.ErrClosed)
 	}
 	if err := t.client.Ping(ctx); err != nil {
-		return fmt.Errorf("kafka: no broker answers: %w: %w", transport.ErrUnavailable, err)
+		return fmt.Errorf("kafka: no broker is reachable: %w: %w", transport.ErrUnavailable, err)
 	}
 	t.mu.Lock()
 	members := slices.Collect(maps.Values(t.members))

@@ -77,7 +77,7 @@ func (m *member) onRevoked(parts map[string][]int32) {
 	m.committing <- struct{}{}
 	defer func() { <-m.committing }()
 	if err := m.commit(ctx, revoked, progressOnly); err != nil {
-		m.log(slog.LevelWarn, "commit before the release of partitions failed", slog.Any("error", err))
+		m.log(slog.LevelWarn, "commit before releasing partitions failed", slog.Any("error", err))
 	}
 	m.release(revoked)
 }

@@ -94,7 +94,7 @@ func (st *stream) unsubscribed(ctx context.Context) (bool, error) {
 	return len(members) == 0, err
 }
 
-var errRebalancing = errors.New("the group rebalances")
+var errRebalancing = errors.New("the group is rebalancing")
 
 // subscribers returns the ids of the members that have joined with the topic.
 func (st *stream) subscribers(ctx context.Context) (ids []string, err error) {

@@ -133,16 +133,16 @@ func TestMissingTopicsAreNamedAndNotCreated(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t)
 	_, err := kafka.New(t.Context(), c.brokers, kafka.WithRequiredTopics("no-such-topic", "nor-this"))
-	wants(t, err, `"no-such-topic"`, `"nor-this"`, "the setting create")
+	wants(t, err, `"no-such-topic"`, `"nor-this"`, "or set create")
 	tr := c.open(t)
 	sub, err := tr.Subscriber(transport.SubscriberConfig{Group: "g"})
 	if err != nil {
 		t.Fatal(err)
 	}
 	_, err = sub.Subscribe(t.Context(), "no-such-topic")
-	wants(t, err, `"no-such-topic"`, `"g"`, "the setting create")
+	wants(t, err, `"no-such-topic"`, `"g"`, "or set create")
 	err = tr.Publisher().Publish("no-such-topic", keyed("k", "1"))
-	wants(t, err, `"no-such-topic"`, "the setting create")
+	wants(t, err, `"no-such-topic"`, "or set create")
 	details, err := c.admin.ListTopics(t.Context())
 	if err != nil || details.Has("no-such-topic") || details.Has("nor-this") {
 		t.Errorf("a topic was created: %v", err)

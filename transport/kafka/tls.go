@@ -33,7 +33,7 @@ func (s *TLSSettings) dialer(log *slog.Logger) (func(*net.Dialer) dialFunc, erro
 			if err == nil {
 				last.Store(c)
 			} else {
-				log.WarnContext(ctx, "certificates cannot be read again, using the previous ones", "error", err)
+				log.WarnContext(ctx, "cannot reload certificates, using the previous ones", "error", err)
 				c = last.Load()
 			}
 			return (&tls.Dialer{NetDialer: d, Config: c}).DialContext(ctx, network, address)

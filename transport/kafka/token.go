@@ -46,7 +46,7 @@ func (a *SASLSettings) fetchToken(ctx context.Context) (token, error) {
 	client := clientcredentials.Config{ClientID: a.User, ClientSecret: a.Password.Reveal(), TokenURL: a.TokenURL, Scopes: a.Scopes}
 	got, err := client.Token(ctx)
 	if refused, ok := errors.AsType[*oauth2.RetrieveError](err); ok { // its text has the whole answer, which may repeat the secret
-		err := fmt.Errorf("token_url answers with status %d and error %.40q", refused.Response.StatusCode, refused.ErrorCode)
+		err := fmt.Errorf("token_url responded with status %d and error %.40q", refused.Response.StatusCode, refused.ErrorCode)
 		if refused.Response.StatusCode >= http.StatusInternalServerError {
 			err = reach.Mark(err)
 		}

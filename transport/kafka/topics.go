@@ -94,7 +94,7 @@ func (t *topics) get(ctx context.Context, name string) (*topicInfo, error) {
 	}
 	if err != nil {
 		if errors.Is(err, kerr.UnknownTopicOrPartition) {
-			err = fmt.Errorf("%w; create it with `seambus create`, or let the transport create it with the setting create", err)
+			err = fmt.Errorf("%w; create it with `seambus create`, or set create so that the transport creates it", err)
 		}
 		return nil, fmt.Errorf("topic %q: %w", name, classify(err))
 	}

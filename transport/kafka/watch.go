@@ -24,7 +24,7 @@ const wholeTopic = -1
 
 const replayRemedy = "publish the events again with seambus outbox replay"
 
-var errCreatedAgain = errors.New("the topic was deleted and created again, and records that were not handled before are gone; " + replayRemedy)
+var errCreatedAgain = errors.New("the topic was deleted and recreated, so its unhandled records are lost; " + replayRemedy)
 
 var _ transport.Reporter = (*kafkaTransport)(nil)
 

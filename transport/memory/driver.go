@@ -35,7 +35,7 @@ func (s *Settings) Open(_ context.Context, needs transport.Needs) (transport.Tra
 // CreateMissing creates nothing, because the broker exists only while its process runs. See
 // [transport.Creator].
 func (*Settings) CreateMissing(_ context.Context, needs transport.Needs) error {
-	needs.Found("memory runs in the service's own process, so there is nothing to create")
+	needs.Found("the memory transport runs in the service's own process, so there is nothing to create")
 	return nil
 }
 

@@ -44,7 +44,7 @@ func (s *Settings) connect(ctx context.Context, needs transport.Needs) (*natsTra
 	servers := strings.Join(s.Servers, ",")
 	if t.conn, err = dial(ctx, servers, t.settings.options(t.log, needs.Reload)); err != nil {
 		if s.TLS == nil && s.hasSecret() && errors.Is(err, natsgo.ErrSecureConnWanted) {
-			err = fmt.Errorf("%w, so the password or token was not sent: turn TLS on in the server, or set tls: false to send it in clear text", err)
+			err = fmt.Errorf("%w, so the password or token was not sent: enable TLS on the server, or set tls: false to send it in clear text", err)
 		}
 		return nil, fmt.Errorf("connect to %s: %w", servers, t.reach(err))
 	}
@@ -53,7 +53,7 @@ func (s *Settings) connect(ctx context.Context, needs transport.Needs) (*natsTra
 		err = t.reach(err)
 	}
 	if most := t.conn.MaxPayload(); int64(s.MaxMessageBytes) > most {
-		err = errors.Join(err, fmt.Errorf("max_message_bytes is %d, but the server's max_payload is %d: lower the first or raise the second", s.MaxMessageBytes, most))
+		err = errors.Join(err, fmt.Errorf("max_message_bytes is %d, but the server's max_payload is %d: lower max_message_bytes or raise max_payload", s.MaxMessageBytes, most))
 	}
 	if err != nil {
 		t.conn.Close()
@@ -90,7 +90,7 @@ func (s *Settings) options(log *slog.Logger, reload func() transport.Settings) [
 		natsgo.IgnoreAuthErrorAbort(), // the new password may arrive later
 		natsgo.ReconnectBufSize(-1),   // a buffer would send messages long after Publish has failed
 		natsgo.DisconnectErrHandler(func(_ *natsgo.Conn, err error) { log.Warn("broker connection lost", "error", err) }),
-		natsgo.ReconnectHandler(func(*natsgo.Conn) { log.Info("broker connected again") }),
+		natsgo.ReconnectHandler(func(*natsgo.Conn) { log.Info("broker connection restored") }),
 		natsgo.ErrorHandler(func(_ *natsgo.Conn, _ *natsgo.Subscription, err error) {
 			log.Warn("broker reports an error", "error", err)
 		}),

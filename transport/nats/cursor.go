@@ -15,7 +15,7 @@ const (
 	mostDoublings = 4
 )
 
-var errBehind = errors.New("the consumer does not send a message that the stream has")
+var errBehind = errors.New("the consumer did not deliver a message that is in the stream")
 
 // cursor reads some subjects of a stream in order. It replaces a consumer that has lost a message,
 // is silent, or is on a node that lags.

@@ -87,15 +87,15 @@ func (s *Settings) Check() error {
 			errs = append(errs, &transport.SettingError{Key: key, Problem: problem, Remedy: remedy})
 		}
 	}
-	check(len(s.Servers) > 0, "servers", "is empty", "name a server as host:port")
+	check(len(s.Servers) > 0, "servers", "is empty", "specify a server as host:port")
 	for i, server := range s.Servers { // the value is not shown, because it may be a URL with a password
 		host, port, _ := net.SplitHostPort(server)
-		check(host != "" && port != "" && !strings.ContainsAny(server, "@/, "), "servers", fmt.Sprintf("entry %d is not host:port", i+1), "write it like localhost:4222")
+		check(host != "" && port != "" && !strings.ContainsAny(server, "@/, "), "servers", fmt.Sprintf("entry %d is not host:port", i+1), "use a value such as localhost:4222")
 	}
 	logins := slices.DeleteFunc([]string{s.User, s.Token.Reveal(), s.Credentials}, func(v string) bool { return v == "" })
-	check(len(logins) <= 1, "", "has several ways to log in", "keep one of user, token and credentials")
-	check((s.User == "") == (s.Password.Reveal() == ""), "password", "a user needs a password, and a password its user", "set both")
-	check(s.TLS == nil || (s.TLS.Cert == "") == (s.TLS.Key == ""), "tls", "a certificate needs its key, and a key its certificate", "set both cert and key")
+	check(len(logins) <= 1, "", "specifies more than one authentication method", "keep one of user, token and credentials")
+	check((s.User == "") == (s.Password.Reveal() == ""), "password", "user and password must be set together", "set both")
+	check(s.TLS == nil || (s.TLS.Cert == "") == (s.TLS.Key == ""), "tls", "a client certificate requires both cert and key", "set both cert and key")
 	check(s.Prefix == "" || validName.MatchString(s.Prefix), "prefix", fmt.Sprintf("is %.80q", s.Prefix), nameRemedy)
 	check(s.Lease >= time.Second, "lease", fmt.Sprint("is ", s.Lease), "set 1s or more")
 	check(s.MaxMessageBytes >= 1000, "max_message_bytes", fmt.Sprint("is ", s.MaxMessageBytes), "set 1000B or more")

@@ -100,10 +100,10 @@ func (e *exam) topic(ctx context.Context, topic string) {
 	}
 	e.consumers(ctx, topic, s.Config)
 	c := &s.Config
-	e.failIf(c.Sealed, "stream %s is sealed and takes no messages: create it again", name)
-	e.failIf(c.NoAck, "stream %s has no_ack, so each publish fails and is repeated: switch it off", name)
+	e.failIf(c.Sealed, "stream %s is sealed and accepts no messages: recreate it", name)
+	e.failIf(c.NoAck, "stream %s has no_ack, so every publish fails and is retried: disable it", name)
 	e.warnIf(c.PersistMode == jetstream.AsyncPersistMode,
-		"stream %s has persist_mode async, so a crash loses accepted messages: create it with the default", name)
+		"stream %s has persist_mode async, so a crash loses accepted messages: recreate it with the default mode", name)
 	e.warnIf(c.MaxBytes > 0 && c.MaxBytes < int64(e.t.settings.MaxMessageBytes),
 		"stream %s has max_bytes %d, so the largest message never fits: raise it above max_message_bytes (%d)", name, c.MaxBytes, e.t.settings.MaxMessageBytes)
 	e.losses(s.StreamInfo)
@@ -112,9 +112,9 @@ func (e *exam) topic(ctx context.Context, topic string) {
 			"stream %s has max_bytes %d, max_msgs %d and discard old, so it removes unread messages when it is full: set discard to new", name, c.MaxBytes, c.MaxMsgs)
 	} else {
 		e.warnIf(nearlyFull(s.State.Bytes, c.MaxBytes),
-			"stream %s has %d bytes, and takes no messages at its max_bytes of %d: raise it, or lower max_age", name, s.State.Bytes, c.MaxBytes)
+			"stream %s has %d bytes, and rejects messages at its max_bytes of %d: raise it, or lower max_age", name, s.State.Bytes, c.MaxBytes)
 		e.warnIf(nearlyFull(s.State.Msgs, c.MaxMsgs),
-			"stream %s has %d messages, and takes no more at its max_msgs of %d: raise it, or lower max_age", name, s.State.Msgs, c.MaxMsgs)
+			"stream %s has %d messages, and rejects new ones at its max_msgs of %d: raise it, or lower max_age", name, s.State.Msgs, c.MaxMsgs)
 	}
 	tier, _ := e.tier(c.Replicas)
 	most := tier.Limits.MaxStore
@@ -122,7 +122,7 @@ func (e *exam) topic(ctx context.Context, topic string) {
 		most *= int64(max(c.Replicas, 1))
 	}
 	e.warnIf(nearlyFull(tier.Store, most),
-		"the account stores %d bytes, and stream %s takes no messages at %d: raise the account's max_file, or lower max_age", tier.Store, name, most)
+		"the account stores %d bytes, and stream %s rejects messages at %d: raise the account's max_file, or lower max_age", tier.Store, name, most)
 }
 
 // losses warns of the other settings with which a stream can drop or hide events. The transport's own
@@ -130,16 +130,16 @@ func (e *exam) topic(ctx context.Context, topic string) {
 func (e *exam) losses(s *jetstream.StreamInfo) {
 	c := &s.Config
 	e.warnIf(c.MaxAge > 0 && c.MaxAge < 24*time.Hour,
-		"stream %s has max_age %v, so a group that is so far behind loses events: raise it to a day or more", c.Name, c.MaxAge)
+		"stream %s has max_age %v, so a group that falls further behind loses events: raise it to at least a day", c.Name, c.MaxAge)
 	e.warnIf(c.AllowRollup,
-		"stream %s has allow_rollup_hdrs, so a message with the header Nats-Rollup removes unread events: switch it off", c.Name)
+		"stream %s has allow_rollup_hdrs, so a message with the Nats-Rollup header removes unread events: disable it", c.Name)
 	e.warnIf(c.AllowMsgTTL,
-		"stream %s has allow_msg_ttl, so a message with the header Nats-TTL can expire unread, and no group reports this: create it again without", c.Name)
-	e.warnIf(c.AllowMsgCounter, "stream %s has allow_msg_counter, so it refuses all events: create it again without", c.Name)
+		"stream %s has allow_msg_ttl, so a message with the Nats-TTL header can expire unread, and no group reports the loss: recreate the stream without it", c.Name)
+	e.warnIf(c.AllowMsgCounter, "stream %s has allow_msg_counter, so it rejects all events: recreate the stream without it", c.Name)
 	e.warnIf(len(c.Sources) > 0,
 		"stream %s has sources, but groups read only the subjects of its partitions, and copied messages can arrive after later ones: remove the sources", c.Name)
 	e.warnIf(c.Replicas <= 1 && s.Cluster != nil && s.Cluster.Name != "",
-		"stream %s has only one replica in a cluster, so its events are lost with one node's disk: raise replicas to 3", c.Name)
+		"stream %s has only one replica in a cluster, so a single disk failure loses its events: raise replicas to 3", c.Name)
 }
 
 func nearlyFull(used uint64, limit int64) bool { return limit > 0 && used >= uint64(limit-limit/10) }
@@ -215,11 +215,11 @@ func (e *exam) bucket(ctx context.Context) {
 		return
 	}
 	const again = "so a group can lose its position and handle all events again"
-	e.failIf(c.Sealed || c.NoAck, "bucket %s is sealed or has no_ack, so no group can store its position: create it again", bucketName)
+	e.failIf(c.Sealed || c.NoAck, "bucket %s is sealed or has no_ack, so no group can store its position: recreate it", bucketName)
 	e.warnIf(c.MaxAge > 0, "bucket %s has a TTL of %v, %s: remove the TTL", bucketName, c.MaxAge, again)
-	e.warnIf(c.Storage != jetstream.FileStorage, "bucket %s is in memory, %s: create it with file storage", bucketName, again)
+	e.warnIf(c.Storage != jetstream.FileStorage, "bucket %s is in memory, %s: recreate it with file storage", bucketName, again)
 	e.warnIf(max(c.Replicas, 1) < e.replicas,
-		"bucket %s has replicas %d, so all groups stop with its node: raise it to %d, like the streams", bucketName, max(c.Replicas, 1), e.replicas)
+		"bucket %s has replicas %d, so all groups stop if its node fails: raise it to %d to match the streams", bucketName, max(c.Replicas, 1), e.replicas)
 	need := entryBytes(e.partitions, e.t.settings.MaxWaiting)
 	const tooSmall = "%s is %d, but a group with many unfinished events needs %d bytes in bucket %s: raise it, or lower max_waiting"
 	e.warnIf(c.MaxMsgSize > 0 && int64(c.MaxMsgSize) < need, tooSmall, "max_value_size", c.MaxMsgSize, need, bucketName)
@@ -268,7 +268,7 @@ func (e *exam) creation() {
 	}
 	tier, ok := e.tier(e.create.Replicas)
 	if !ok {
-		e.failIf(true, "create.replicas is %d, but the account has no limits for this number: use one that it has", e.create.Replicas)
+		e.failIf(true, "create.replicas is %d, but the account has no limits for this replica count: use a count for which it has limits", e.create.Replicas)
 		return
 	}
 	limits := tier.Limits

@@ -70,7 +70,7 @@ func (g *group) align(s *stream) (reset bool, err error) {
 		g.Partitions = slices.Repeat([]slot{{position: position{Next: max(s.State.FirstSeq, 1)}}}, len(s.subjects))
 	}
 	if len(g.Partitions) != len(s.subjects) {
-		return false, fmt.Errorf("stream %s has %d subjects, but had %d, so keys would lose their order: restore its subjects",
+		return false, fmt.Errorf("stream %s has %d subjects, but had %d, which would break per-key ordering: restore its subjects",
 			s.Config.Name, len(s.subjects), len(g.Partitions))
 	}
 	g.Stream = sighting{At: s.TimeStamp, Created: s.Created, LastSeq: s.State.LastSeq, LastTime: s.State.LastTime}

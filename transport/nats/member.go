@@ -106,10 +106,10 @@ func (m *member) round(ctx context.Context, timeout time.Duration) error {
 	if err != nil {
 		m.failures++
 	} else if hadRoom && m.entry.full != nil {
-		m.t.log.Warn("broker storage full, positions kept in its memory", "topic", m.sub.Topic, "group", m.sub.Group, "error", m.entry.full)
+		m.t.log.Warn("broker storage is full, storing positions in the broker's memory", "topic", m.sub.Topic, "group", m.sub.Group, "error", m.entry.full)
 	}
 	if conflict != nil && errors.Is(err, context.DeadlineExceeded) {
-		return fmt.Errorf("%w, and the next try has not ended in time: %w", conflict, err)
+		return fmt.Errorf("%w, and the retry timed out: %w", conflict, err)
 	}
 	return m.t.explain(err)
 }
@@ -285,13 +285,13 @@ func (m *member) report(r *request, reset bool) {
 		unread = min(unread, l.checked)
 		l.checked = max(reports[p].read, s.State.FirstSeq)
 		if reports[p].blocked {
-			blocked = fmt.Errorf("partition %d is full of messages behind failing ones, from sequence number %d: fix their handler, or raise read_ahead or max_waiting", p, reports[p].first())
+			blocked = fmt.Errorf("partition %d is full of messages blocked by failing ones, from sequence number %d: fix their handler, or raise read_ahead or max_waiting", p, reports[p].first())
 		}
 	}
 	m.t.engine.Try(m.sub.Topic, m.sub.Group, "read further")(blocked)
 	if reset {
 		m.t.engine.Lost(m.sub.Topic, m.sub.Group,
-			fmt.Errorf("stream %s was created again or has lost its end, and the group starts at its oldest message: %s", s.Config.Name, remedy))
+			fmt.Errorf("stream %s was recreated or has lost its latest messages, so the group starts at its oldest message: %s", s.Config.Name, remedy))
 	} else if unread < s.State.FirstSeq {
 		m.t.engine.Lost(m.sub.Topic, m.sub.Group,
 			fmt.Errorf("stream %s has removed the messages %d to %d, and the group may not have read them: %s", s.Config.Name, unread, s.State.FirstSeq-1, remedy))
@@ -366,7 +366,7 @@ func (m *member) leave(ctx context.Context) error {
 	m.urgent = false
 	switch err := m.round(ctx, leaveTimeout); {
 	case err != nil && m.posted != nil: // the broker has the positions, and the next writer applies them
-		m.t.log.Warn("leave not confirmed, partitions may wait for their lease", "topic", m.sub.Topic, "group", m.sub.Group, "error", err)
+		m.t.log.Warn("leaving the group was not confirmed, partitions may wait for their lease to expire", "topic", m.sub.Topic, "group", m.sub.Group, "error", err)
 	case err != nil:
 		return fmt.Errorf("cannot leave the group within %v: %w", leaveTimeout, err)
 	case m.hasPosted:

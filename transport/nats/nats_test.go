@@ -128,7 +128,7 @@ func TestGroupStartsAgainInAStreamThatWasCreatedAgain(t *testing.T) {
 	must(t, tr.js.DeleteStream(t.Context(), "seambus_orders"))
 	publish(t, tr, "a2", "a3")
 	subscribe(t, tr).next("a2")
-	awaitLoss(t, tr, "created again")
+	awaitLoss(t, tr, "recreated")
 }
 
 func TestMetadataStaysData(t *testing.T) {
@@ -188,7 +188,7 @@ func TestLookingCreatesNothingAndNamesAllProblems(t *testing.T) {
 func TestInvalidSettingsAreReportedTogether(t *testing.T) {
 	t.Parallel()
 	s := &Settings{Servers: []string{"me:secret@host"}, User: "me", Credentials: "file", Prefix: ">", TLS: &TLSSettings{Key: "k"}}
-	says(t, s.Check(), "servers", "several ways", "password", "prefix", "tls", "lease", "max_waiting", "max_message_bytes")
+	says(t, s.Check(), "servers", "more than one authentication method", "password", "prefix", "tls", "lease", "max_waiting", "max_message_bytes")
 	if strings.Contains(s.Check().Error(), "secret") {
 		t.Error("the error shows a password")
 	}

@@ -72,7 +72,7 @@ func TestStreamThatLostItsEndAndWasFilledAgainIsReadAgain(t *testing.T) {
 			for _, id := range all {
 				b.next(id).Ack()
 			}
-			awaitLoss(t, tr, "lost its end")
+			awaitLoss(t, tr, "lost its latest messages")
 		})
 	}
 }
@@ -96,7 +96,7 @@ func TestLostEndIsFoundLaterIfNoConsumerCanBeCreated(t *testing.T) {
 	_, err = tr.js.UpdateStream(t.Context(), s.Config)
 	must(t, err)
 	subscribe(t, tr)
-	awaitLoss(t, tr, "lost its end")
+	awaitLoss(t, tr, "lost its latest messages")
 }
 
 func TestLossOfMessagesThatWereReadAfterTheLatestRoundIsFound(t *testing.T) {

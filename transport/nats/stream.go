@@ -95,7 +95,7 @@ func (s *stream) check(messageBytes int) error {
 	want(c.MaxMsgsPerSubject <= 0, "max_msgs_per_subject is %d, want no limit", c.MaxMsgsPerSubject)
 	want(c.SubjectTransform == nil, "it has a subject_transform, want none")
 	want(c.MaxMsgSize <= 0 || int(c.MaxMsgSize) >= messageBytes, "max_msg_size is %d, want max_message_bytes (%d) or more", c.MaxMsgSize, messageBytes)
-	want(!s.TimeStamp.IsZero(), "the server does not tell its time, want NATS 2.10 or newer")
+	want(!s.TimeStamp.IsZero(), "the server does not report its time, want NATS 2.10 or newer")
 	want(c.Replicas <= 1 || s.Cluster != nil && s.Cluster.Leader != "", "%w", errNoLeader)
 	return errors.Join(errs...)
 }

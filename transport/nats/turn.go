@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-var errYields = fmt.Errorf("%w, and others write first", errConflict)
+var errYields = fmt.Errorf("%w, and other members keep writing first", errConflict)
 
 // mustWriteError says why a note is not enough, so that the member must write the group itself. It matches
 // errConflict, because the round goes on in the same way.

@@ -44,7 +44,7 @@ func (s *source) subscribe(c *connection) error {
 	cfg := &s.t.cfg
 	sub, err := cfg.Subscriber(s.sub.Group, logger{source: s})
 	if err != nil || nilcheck.IsNil(sub) {
-		return cmp.Or(err, errors.New("the function Subscriber has returned neither a subscriber nor an error"))
+		return cmp.Or(err, errors.New("Config.Subscriber returned neither a subscriber nor an error"))
 	}
 	if !reflect.ValueOf(sub).Comparable() || any(sub) != any(cfg.Publisher) {
 		c.subscriber = sub

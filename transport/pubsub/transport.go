@@ -115,7 +115,7 @@ func New(cfg Config) (*Transport, error) {
 	case cfg.MaxSubscribers < 0:
 		return nil, fmt.Errorf("%s: MaxSubscribers is %d, want zero for the default or more", cfg.Name, cfg.MaxSubscribers)
 	case cfg.MaxSubscribers > 1 && cfg.InProcess: // a GoChannel would give each message to all of them
-		return nil, fmt.Errorf("%s: a Pub/Sub in this process has one subscriber for each subscription: leave out MaxSubscribers", cfg.Name)
+		return nil, fmt.Errorf("%s: an in-process Pub/Sub has one subscriber per subscription: remove MaxSubscribers", cfg.Name)
 	}
 	t := &Transport{cfg: cfg, filter: reach.Unanswered}
 	if cfg.InProcess {

@@ -77,16 +77,16 @@ var harmless = []string{
 // come from the management API or from declareQueue.
 func (q queue) problems(have map[string]any, version string, retention time.Duration) (all []string) {
 	if have["x-queue-type"] != "quorum" {
-		all = append(all, "is not a quorum queue, so it can lose events with its node")
+		all = append(all, "is not a quorum queue, so it can lose events if its node fails")
 	}
 	if have[singleConsumer] != true && !q.dead {
-		all = append(all, "lacks x-single-active-consumer, so events of a key overtake each other")
+		all = append(all, "lacks x-single-active-consumer, so events with the same key are handled out of order")
 	}
 	major, _ := parseVersion(version)
 	limit, _ := asNumber(have["x-delivery-limit"])
 	unlimited := limit == -1 && major >= 4
 	if limit < deliveryLimit && !unlimited {
-		all = append(all, fmt.Sprintf("lacks x-delivery-limit %d, so restarts of a consumer can delete waiting events", deliveryLimit))
+		all = append(all, fmt.Sprintf("lacks x-delivery-limit %d, so consumer restarts can delete waiting events", deliveryLimit))
 	}
 	needed, rejects := queueArguments(), have["x-overflow"] == "reject-publish"
 	for _, name := range slices.Sorted(maps.Keys(have)) {
@@ -107,7 +107,7 @@ func (q queue) problems(have map[string]any, version string, retention time.Dura
 }
 
 // errUnfit marks an existing exchange or queue that cannot keep the promises.
-var errUnfit = errors.New("has other properties than Seambus needs")
+var errUnfit = errors.New("has different properties than Seambus requires")
 
 // declareQueue creates q, or checks the arguments that it has. AMQP cannot ask for them, but the broker
 // refuses a declaration with the first one that differs. So declareQueue takes over that value, and
@@ -189,7 +189,7 @@ func exchangeProblem(kind string) string {
 	if kind == amqp.ExchangeFanout || kind == amqp.ExchangeTopic {
 		return ""
 	}
-	return fmt.Sprintf("has the type %.80q, so no binding gives a group all its messages: bind a fanout exchange to it, and name that one in topics", kind)
+	return fmt.Sprintf("has the type %.80q, so no binding delivers all its messages to a group: bind a fanout exchange to it, and specify that one in topics", kind)
 }
 
 // bindingKey returns the key with which a queue gets all messages of an exchange of this type.

@@ -151,7 +151,7 @@ func (s *Settings) explainLogin(err error) error {
 	case errors.Is(err, amqp.ErrCredentials):
 		return fmt.Errorf("the login was refused: check user and password: %w", err)
 	case errors.Is(err, amqp.ErrSASL) && s.logsInWithCertificate():
-		return fmt.Errorf("the broker has no login by certificate: set user and password, or enable rabbitmq_auth_mechanism_ssl: %w", err)
+		return fmt.Errorf("the broker does not support certificate authentication: set user and password, or enable rabbitmq_auth_mechanism_ssl: %w", err)
 	case errors.Is(err, amqp.ErrVhost): // the client's name for a connection that ends at this step
 		return io.ErrUnexpectedEOF
 	}

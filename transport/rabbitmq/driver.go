@@ -101,26 +101,26 @@ func (s *Settings) Check() error {
 			errs = append(errs, &transport.SettingError{Key: key, Problem: problem, Remedy: remedy})
 		}
 	}
-	check(len(s.Servers) > 0, "servers", "is empty", "name a server as host:port")
+	check(len(s.Servers) > 0, "servers", "is empty", "specify a server as host:port")
 	for i, server := range s.Servers {
 		host, port, _ := net.SplitHostPort(server)
 		isNumber := port != "" && strings.Trim(port, "0123456789") == ""
-		check(host != "" && isNumber && !strings.ContainsAny(server, "@/, "), "servers", fmt.Sprintf("entry %d is not host:port", i+1), "write it like localhost:5672")
+		check(host != "" && isNumber && !strings.ContainsAny(server, "@/, "), "servers", fmt.Sprintf("entry %d is not host:port", i+1), "use a value such as localhost:5672")
 	}
-	check((s.User == "") == (s.Password.Reveal() == ""), "password", "a user needs a password, and a password its user", "set both")
+	check((s.User == "") == (s.Password.Reveal() == ""), "password", "user and password must be set together", "set both")
 	check(s.Password.Reveal() == "" || s.TLS != nil || s.NoTLS,
 		"tls", "is missing, so the password would not be encrypted", "set tls: true, or tls: false to send it in clear text")
-	check(s.VHost != "" && len(s.VHost) <= maxName, "vhost", fmt.Sprintf("has %d bytes", len(s.VHost)), "name a virtual host, such as /")
-	check(s.TLS == nil || (s.TLS.Cert == "") == (s.TLS.Key == ""), "tls", "a certificate needs its key, and a key its certificate", "set both cert and key")
+	check(s.VHost != "" && len(s.VHost) <= maxName, "vhost", fmt.Sprintf("has %d bytes", len(s.VHost)), "specify a virtual host, such as /")
+	check(s.TLS == nil || (s.TLS.Cert == "") == (s.TLS.Key == ""), "tls", "a client certificate requires both cert and key", "set both cert and key")
 	check(s.Prefix == "" || validName(s.Prefix), "prefix", fmt.Sprintf("is %.80q", s.Prefix), nameRemedy)
 	check(s.Retention >= 0, "retention", fmt.Sprint("is ", s.Retention), "set the message-ttl of the policy, such as 14d")
 	check(s.MaxMessageBytes >= 1000, "max_message_bytes", fmt.Sprint("is ", s.MaxMessageBytes), "set 1000B or more")
 	if s.Management != "" {
 		u, err := url.Parse(s.Management)
 		isURL := err == nil && (u.Scheme == "http" || u.Scheme == "https") && u.Host != "" && !strings.ContainsAny(s.Management, "@?#")
-		check(isURL, "management", "is not an HTTP URL without login and query", "write it like https://mq:15671")
+		check(isURL, "management", "is not an HTTP URL without credentials and a query", "use a value such as https://mq:15671")
 		check(s.TLS == nil || !isURL || u.Scheme == "https", "management", "would send the password unencrypted, although tls is set", "use https")
-		check(!s.logsInWithCertificate(), "management", "does not accept a login by certificate", "set user and password")
+		check(!s.logsInWithCertificate(), "management", "does not support certificate authentication", "set user and password")
 	}
 	errs = append(errs, checkListed("topics", s.Topics), checkListed("groups", s.Groups))
 	return errors.Join(errs...)

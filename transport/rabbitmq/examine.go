@@ -169,22 +169,22 @@ func (e *exam) exchange(ctx context.Context, name string, read bool) {
 		e.failf("%s %s", what, problem)
 	}
 	if !info.Durable || info.AutoDelete || info.Internal {
-		e.failf("%s is not a durable exchange without auto-delete and internal: create it again", what)
+		e.failf("%s must be a durable exchange that is neither auto-delete nor internal: recreate it", what)
 	}
 	if info.Type == amqp.ExchangeTopic && (e.needs.Relays || slices.ContainsFunc(e.needs.Publishes, func(topic string) bool { return e.t.settings.exchange(topic) == name })) {
-		tellf(e.needs.Warn, "%s has the type topic, and events have no routing key: if this service publishes there, only queues that are bound with # get its events", what)
+		tellf(e.needs.Warn, "%s has the type topic, but events have no routing key: if this service publishes there, only queues that are bound with # receive its events", what)
 	}
 	if len(bindings) == 0 && !read {
-		e.unreadyf("no queue is bound to %s, so its events wait in the outbox until a consumer has one", what)
+		e.unreadyf("no queue is bound to %s, so its events wait in the outbox until a consumer's queue is bound", what)
 	}
 	var policy struct {
 		Definition table `json:"definition"`
 	}
 	if info.Policy != "" && e.t.get(ctx, &policy, nil, "policies", info.Policy) != nil { // it needs the tag policymaker
-		tellf(e.needs.Warn, "unknown: whether policy %.80q gives %s an alternate-exchange, which would take events that no group gets", info.Policy, what)
+		tellf(e.needs.Warn, "unknown: whether policy %.80q gives %s an alternate-exchange, which would accept events that no group receives", info.Policy, what)
 	}
 	if info.Arguments["alternate-exchange"] != nil || policy.Definition["alternate-exchange"] != nil {
-		e.failf("%s has an alternate-exchange, so an event that no group gets counts as published: remove it", what)
+		e.failf("%s has an alternate-exchange, so an event that no group receives counts as published: remove it", what)
 	}
 }
 
@@ -220,7 +220,7 @@ func (e *exam) queue(ctx context.Context, q queue) {
 	}
 	e.arguments(what, q, info.Arguments)
 	if err := e.t.whyNoCount(ctx, q.name); errors.Is(err, errNeverCounts) {
-		e.unreadyf("the lag of %s is unknown, so a saga's deadlines can overtake its events: %v", what, err)
+		e.unreadyf("the lag of %s is unknown, so a saga's deadlines can fire before its waiting events are handled: %v", what, err)
 	}
 	e.awaitPolicies(ctx, q.name, &info)
 	e.policies(q, policyNames(info.Policy, info.OperatorPolicy), info.Effective, info.Arguments)
@@ -270,14 +270,14 @@ func (e *exam) arguments(what string, q queue, have table) {
 		e.failf("%s %s: %s", what, problem, argumentsRemedy)
 	}
 	if have["x-overflow"] == "reject-publish" && (have["x-max-length"] != nil || have["x-max-length-bytes"] != nil) {
-		tellf(e.needs.Warn, "%s has a maximum length: while it is full, the topic takes no events, and other groups get copies", what)
+		tellf(e.needs.Warn, "%s has a maximum length: while it is full, the topic rejects events, and other groups receive duplicates", what)
 	}
 	if members, _ := asNumber(have["x-quorum-initial-group-size"]); members == 1 {
-		tellf(e.needs.Warn, "%s was created with only one replica, so its events are lost with one node's disk: add members with `rabbitmq-queues grow`", what)
+		tellf(e.needs.Warn, "%s was created with only one replica, so a single disk failure loses its events: add members with `rabbitmq-queues grow`", what)
 	}
 	if q.dead && have[singleConsumer] == true {
-		tellf(e.needs.Warn, "%s has %s, so only a consumer or a shovel can read its dead letters: "+
-			"when it is empty and no process of the release that created it will run again, delete it and run `seambus create`", what, singleConsumer)
+		tellf(e.needs.Warn, "%s has %s, so only a consumer or a shovel can read its dead letters: once it is empty and the release "+
+			"that created it will not run again, delete it and run `seambus create`", what, singleConsumer)
 	}
 }
 
@@ -306,11 +306,11 @@ func (e *exam) policies(q queue, names string, effective, arguments table) {
 		switch key {
 		case "delivery-limit":
 			if number >= 0 && number < deliveryLimit {
-				harm = "restarts of a consumer delete waiting events"
+				harm = "consumer restarts delete waiting events"
 			}
 		case "max-length", "max-length-bytes":
 			if effective["overflow"] == "reject-publish" {
-				tellf(e.needs.Warn, "%s gives %s a %s: while it is full, the topic takes no events, and other groups get copies", names, what, key)
+				tellf(e.needs.Warn, "%s gives %s a %s: while it is full, the topic rejects events, and other groups receive duplicates", names, what, key)
 			} else {
 				harm = "without overflow reject-publish, a full queue deletes its oldest events"
 			}
@@ -318,13 +318,13 @@ func (e *exam) policies(q queue, names string, effective, arguments table) {
 			harm = lifetimeHarm(q, key, number, retention)
 		case "delayed-retry-type":
 			if effective[key] != "disabled" {
-				harm = "after a restart of a consumer, later events overtake those that it had"
+				harm = "after a consumer restarts, later events are handled before its unacknowledged ones"
 			}
 		case "federation-upstream", "federation-upstream-set":
 			harm = "events move between the federated queues in any order"
 		}
 		if harm != "" {
-			e.failf("%s gives %s a %s: %s: remove the key, or leave this queue out of the policy", names, what, key, harm)
+			e.failf("%s gives %s a %s: %s: remove it from the policy, or exclude this queue", names, what, key, harm)
 		}
 	}
 	ttl, limited := effective["message-ttl"].(float64)
@@ -336,8 +336,8 @@ func (e *exam) policies(q queue, names string, effective, arguments table) {
 	case retention == 0:
 		tellf(e.needs.Found, "no policy drops messages of %s", what)
 	case !limited || ttl > float64(retention.Milliseconds()):
-		tellf(e.needs.Warn, "%s keeps messages for longer than the retention of %v, so `seambus erase` reports their end too early: "+
-			"give retention and the queue's message-ttl the same value", what, retention)
+		tellf(e.needs.Warn, "%s keeps messages for longer than the retention of %v, so `seambus erase` reports their expiry too early: "+
+			"set retention and the queue's message-ttl to the same value", what, retention)
 	default:
 		tellf(e.needs.Found, "no policy drops messages of %s before the retention of %v", what, retention)
 	}

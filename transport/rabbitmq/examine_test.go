@@ -98,7 +98,7 @@ func TestQueueWithOtherArgumentsIsRefused(t *testing.T) {
 		sub, err := open(t, s).Subscriber(transport.SubscriberConfig{Group: "billing"})
 		must(t, err)
 		_, err = sub.Subscribe(t.Context(), "orders")
-		if says(t, err, "has other properties"); errors.Is(err, transport.ErrUnavailable) {
+		if says(t, err, "has different properties"); errors.Is(err, transport.ErrUnavailable) {
 			t.Errorf("got %v, want a refusal", err)
 		}
 	}

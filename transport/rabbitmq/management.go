@@ -85,7 +85,7 @@ func (t *rabbitTransport) get(ctx context.Context, into any, query url.Values, k
 	defer answer.Body.Close() //nolint:errcheck // it was only read
 	switch code := answer.StatusCode; {
 	case code == http.StatusUnauthorized, code == http.StatusForbidden:
-		refused := fmt.Errorf("management API: status %d: check the password, and give the user the tag management", code)
+		refused := fmt.Errorf("management API: status %d: check the password, and give the user the management tag", code)
 		if lacksRight(answer.Body) {
 			return fmt.Errorf("%w: %w", refused, errors.ErrUnsupported)
 		}
@@ -93,7 +93,7 @@ func (t *rabbitTransport) get(ctx context.Context, into any, query url.Values, k
 	case code >= http.StatusInternalServerError:
 		return fmt.Errorf("management API: %w: status %d", transport.ErrUnreachable, code)
 	case code != http.StatusOK:
-		return fmt.Errorf("management API: status %d for %s: check that management names the same cluster as servers", code, address)
+		return fmt.Errorf("management API: status %d for %s: check that management and servers point to the same cluster", code, address)
 	}
 	if err := json.NewDecoder(io.LimitReader(answer.Body, maxAnswer)).Decode(into); err != nil {
 		return fmt.Errorf("management API: read %s: %w", address, reach(err))

@@ -14,7 +14,7 @@ import (
 
 const (
 	maxName    = 255
-	nameRemedy = "use up to 255 letters, digits and _ . : -, and begin neither with a dot nor with amq."
+	nameRemedy = "use up to 255 letters, digits and _ . : -, and do not start with a dot or with amq."
 )
 
 var namePattern = regexp.MustCompile(`^[\w:-][\w.:-]*$`)

@@ -28,10 +28,10 @@ const (
 )
 
 var (
-	errNoConfirm = fmt.Errorf("%w: no confirm within %v; a queue may lack the majority of its nodes", transport.ErrTopicUnavailable, confirmTimeout)
+	errNoConfirm = fmt.Errorf("%w: no publisher confirm within %v; a queue may have lost its quorum", transport.ErrTopicUnavailable, confirmTimeout)
 	errNacked    = fmt.Errorf("%w: a queue has rejected the message; it may be full or have no leader", transport.ErrTopicUnavailable)
 	errNoQueue   = fmt.Errorf("%w: no queue is bound to the exchange: start a consumer, or run `seambus create` with its configuration; "+
-		"if the topic needs no group, list it under the key unread", transport.ErrTopicUnavailable)
+		"if the topic needs no group, list it under the unread setting", transport.ErrTopicUnavailable)
 )
 
 type publisher struct {
@@ -150,7 +150,7 @@ func isUnrouted(results []error, err error) bool {
 func (t *rabbitTransport) sendToNewQueue(ctx context.Context, end context.CancelCauseFunc, topic string, round []*outgoing) ([]error, error) {
 	q := t.settings.deadQueue(topic)
 	if !t.settings.Create {
-		return nil, fmt.Errorf("%w: no queue %q takes the dead letter: list the group under subscriptions and %s", transport.ErrTopicUnavailable, q.name, createRemedy)
+		return nil, fmt.Errorf("%w: no queue %q exists for the dead letter: list the group under subscriptions and %s", transport.ErrTopicUnavailable, q.name, createRemedy)
 	}
 	if _, err := t.ensureQueue(ctx, q); err != nil {
 		return nil, fmt.Errorf("%w: %w", transport.ErrTopicUnavailable, err)

@@ -38,7 +38,7 @@ const (
 var (
 	errCancelled  = errors.New("the broker has cancelled the consumer")
 	errHandedOver = errors.New("handed over")
-	errFull       = fmt.Errorf("all %d prefetched messages wait for failing ones, so other keys wait too: fix the handler, or use an inbox", prefetch)
+	errFull       = fmt.Errorf("all %d prefetched messages are blocked by failing ones, so other keys wait too: fix the handler, or use an inbox", prefetch)
 )
 
 // source is one member of a group. It has one session after the other.
@@ -161,7 +161,7 @@ func (s *source) run(ctx context.Context, n *session) {
 		if next == nil {
 			return
 		}
-		s.t.log.Info("broker connected again", "topic", s.sub.Topic, "group", s.sub.Group)
+		s.t.log.Info("broker connection restored", "topic", s.sub.Topic, "group", s.sub.Group)
 		s.session.Store(next)
 		close(n.replaced)
 		n = next
@@ -214,7 +214,7 @@ func (s *source) keep(n *session, it *item) {
 	if err := n.payloads.add(it, share/2); err != nil { // the other half is for payloads on their way to and from the file
 		s.warnOfSpill.Do(func() {
 			s.t.log.Warn("temporary file not writable, events exceed read_ahead", "topic", s.sub.Topic, "group", s.sub.Group,
-				"error", err, "remedy", "let TMPDIR name a writable directory with room for 1,000 events")
+				"error", err, "remedy", "set TMPDIR to a writable directory with room for 1,000 events")
 		})
 	}
 }

@@ -48,7 +48,7 @@ func (s *source) standBy(ctx context.Context) {
 func (s *source) mayReturn() func(context.Context) (bool, error) {
 	warn := sync.OnceFunc(func() {
 		s.t.log.Warn("queue not handed over, because messages have no id", "topic", s.sub.Topic, "group", s.sub.Group,
-			"remedy", "stop this process if others reach the database, and let the producer set message_id")
+			"remedy", "stop this process if other replicas can reach the database, and make the producer set message_id")
 	})
 	return func(context.Context) (bool, error) {
 		if s.session.Load().withoutID.Load() > 0 {

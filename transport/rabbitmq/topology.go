@@ -17,9 +17,9 @@ import (
 
 const (
 	createRemedy    = "run `seambus create`, or set create to true"
-	exchangeRemedy  = "delete it, and create it again with `seambus create`; see docs/reference/rabbitmq.md"
-	argumentsRemedy = "stop the producers and drain the queue first, because deleting it deletes its messages; " +
-		"then create it again with `seambus create`, and set limits by policy; see docs/reference/rabbitmq.md"
+	exchangeRemedy  = "delete it, and recreate it with `seambus create`; see docs/reference/rabbitmq.md"
+	argumentsRemedy = "stop the producers and drain the queue first, because deleting it deletes its messages; then recreate it " +
+		"with `seambus create`, and set limits by policy; see docs/reference/rabbitmq.md"
 )
 
 // queue is a queue that a program needs, and the topic to which it is bound.
@@ -266,7 +266,7 @@ func (t *rabbitTransport) restoreQueue(ctx context.Context, needs transport.Need
 	case unknown != nil:
 		tellf(needs.MaybeChanged, "%s; it is unknown whether the binding was missing: %v", done, unknown)
 	default:
-		tellf(needs.Changed, "%s; it lacks the events that were published while it was not bound", done)
+		tellf(needs.Changed, "%s; it missed the events that were published while it was not bound", done)
 	}
 	if err == nil {
 		tellf(needs.Found, "queue %q exists and is bound", q.name)

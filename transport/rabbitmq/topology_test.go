@@ -112,7 +112,7 @@ func TestGroupGetsAllMessagesOfATopicExchange(t *testing.T) {
 
 func TestDirectExchangeIsRefused(t *testing.T) {
 	t.Parallel()
-	const refusal = `has the type "direct", so no binding gives a group all its messages: bind a fanout exchange`
+	const refusal = `has the type "direct", so no binding delivers all its messages to a group: bind a fanout exchange`
 	s := teamSettings(t, "direct")
 	says(t, subscribe(t, s, "orders"), refusal)
 	finds(t, s, `error exchange "Shop.Events" `+refusal)

@@ -34,7 +34,7 @@ func (*Settings) ReadURL(u *url.URL) (url.Values, error) {
 	for host := range strings.SplitSeq(u.Host, ",") {
 		var err error
 		if uri, err = amqp.ParseURI((&url.URL{Scheme: u.Scheme, Host: host, Path: u.Path}).String()); err != nil {
-			return nil, errors.New("has an invalid host or port: write it like mq or mq:5672") // err quotes the URL
+			return nil, errors.New("has an invalid host or port: use a value such as mq or mq:5672") // err quotes the URL
 		}
 		servers = append(servers, net.JoinHostPort(uri.Host, strconv.Itoa(uri.Port)))
 	}
@@ -57,15 +57,15 @@ func (*Settings) ReadURL(u *url.URL) (url.Values, error) {
 		switch values := query[name]; {
 		case slices.Contains(tuningParameters, name):
 			if _, err := strconv.ParseUint(values[0], 10, 64); err != nil {
-				refuse(name, "its value is not a whole number of 0 or more", "write only digits, or remove this parameter")
+				refuse(name, "its value is not a whole number of 0 or more", "use only digits, or remove this parameter")
 			}
 		case name == "fail_if_no_peer_cert":
-			refuse(name, "it is a setting of the server", "remove this parameter")
+			refuse(name, "it is a server-side setting", "remove this parameter")
 		case (forTLS || name == "verify") && !secure:
 			refuse(name, "amqp:// has no TLS", "write amqps://")
 		case name == "verify":
 			if !slices.Equal(values, []string{"verify_peer"}) {
-				refuse(name, "Seambus always verifies the server", "write verify=verify_peer, and name a private authority in cacertfile")
+				refuse(name, "Seambus always verifies the server", "use verify=verify_peer, and specify a private certificate authority in cacertfile")
 			}
 		case forTLS:
 			keys[key] = append(keys[key], values...)
@@ -82,7 +82,7 @@ func (*Settings) ReadURL(u *url.URL) (url.Values, error) {
 	}
 	allowed := query["auth_mechanism"]
 	if len(allowed) > 0 && !slices.ContainsFunc(allowed, func(m string) bool { return strings.EqualFold(m, mechanism) }) {
-		refuse("auth_mechanism", "this URL logs in with "+mechanism, "write plain with a user and a password, or external with certfile and no user")
+		refuse("auth_mechanism", "this URL logs in with "+mechanism, "use plain with a user and a password, or external with certfile and no user")
 	}
 	return keys, errors.Join(errs...)
 }

@@ -253,7 +253,7 @@ func TestEachOutboxHasItsOwnGate(t *testing.T) {
 		s.pass()
 		s.produce("till", s.a)
 		s.publish("till", "2")
-		s.says("came only on a")
+		s.says("arrived only on a")
 		s.has("0", "1", "2")
 		s.brokers["a"] = stuck{s.a}
 		s.consume(s.routed(aToB))
@@ -319,9 +319,9 @@ func (failing) Peek(context.Context, string, string, func(*message.Message)) err
 func TestUnknownDoesNotOpenTheGate(t *testing.T) {
 	testlevel.Long(t)
 	for reason, old := range map[string]func(*scene) transport.Transport{
-		"cannot tell": func(s *scene) transport.Transport { return blind{stuck{s.a}} },
+		"cannot report its backlog": func(s *scene) transport.Transport { return blind{stuck{s.a}} },
 		"not allowed": func(s *scene) transport.Transport { return failing{stuck{s.a}} },
-		"only counts": func(s *scene) transport.Transport { return counting{stuck{s.a}, s.a} },
+		"only reports a message count": func(s *scene) transport.Transport { return counting{stuck{s.a}, s.a} },
 	} {
 		t.Run(reason, func(t *testing.T) {
 			inBubble(t, func(s *scene) {
@@ -344,7 +344,7 @@ func TestABrokerThatOnlyCountsOpensTheGateAfterAMinute(t *testing.T) {
 		s.brokers["a"] = counting{s.a, s.a}
 		s.consume(s.routed(aToB))
 		s.stays("0", "1", "2")
-		s.says("only counts")
+		s.says("only reports a message count")
 		await.Virtual(50 * time.Second)
 		s.says("")
 	})

@@ -115,7 +115,7 @@ func TestNewReportsAllProblems(t *testing.T) {
 	_, err := route.New(map[string]transport.Transport{"a": modest{}, "b": memory.New(), "B c": nil}, "x", map[string]route.Topic{
 		"one": aToB, "two": {Transport: "a", From: "a"}, "three": {Transport: "a", From: "b", Force: true},
 	})
-	for _, want := range []string{"not a valid name", "is nil", `"x" is not the name`, "not durable", "also the new", "with force"} {
+	for _, want := range []string{"not a valid transport name", "is nil", `"x" is not the name`, "not durable", "also the new", "with force"} {
 		if !strings.Contains(fmt.Sprint(err), want) {
 			t.Errorf("%q is not in %v", want, err)
 		}

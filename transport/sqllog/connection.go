@@ -63,7 +63,7 @@ type keptUse struct {
 // knownMost limits the memory for connections that the pool may have closed long ago.
 const knownMost = 256
 
-var errEpoch = errors.New("the kept connection was lost, so the server may have lost its latest commits")
+var errEpoch = errors.New("the reserved connection was lost, so the server may have lost its latest commits")
 
 // keepConnection starts the keeper if the pool is large enough. Otherwise members wait for the pool, as
 // handlers do. The caller holds the lock.
@@ -74,7 +74,7 @@ func (t *Transport) keepConnection() {
 		t.keeper = newKeeper(t)
 		t.running.Go(func() { t.keeper.run(t.ctx) })
 	default:
-		t.cfg.logger.Warn("the pool is too small to keep a connection for the subscriptions; slow handlers may make them lose their partitions",
+		t.cfg.logger.Warn("the pool is too small to reserve a connection for subscriptions; slow handlers may make them lose their partitions",
 			"max_open", size, "needed", dbpool.SizeForLog)
 	}
 }
@@ -88,7 +88,7 @@ func newKeeper(t *Transport) *keeper {
 		background: func(fn func(context.Context)) bool { return t.start(func() { fn(t.ctx) }) },
 		unchanged: func(err error) {
 			if !t.probe.Away() {
-				t.warn("the subscriptions get no new connection, keeping the old one", err)
+				t.warn("cannot replace the subscriptions' reserved connection, keeping the old one", err)
 			}
 		},
 	}
@@ -106,7 +106,7 @@ func (t *Transport) startAgain(cause error) {
 		signal(m.awake)
 	}
 	if reading {
-		t.cfg.logger.Info("the kept connection is lost, so subscriptions read again from their stored positions", "error", errtext.Clean(cause))
+		t.cfg.logger.Info("reserved connection lost, subscriptions resume from their stored positions", "error", errtext.Clean(cause))
 	}
 }
 

@@ -58,7 +58,7 @@ func (s *Settings) Check() error {
 	return err
 }
 
-var errNoDatabases = errors.New("sql: the settings name a configured database: open them with package config, or use New")
+var errNoDatabases = errors.New("sql: the settings refer to a configured database: open them with package config, or use New")
 
 // Open opens the log in the configured database, like [New].
 func (s *Settings) Open(ctx context.Context, needs transport.Needs) (transport.Transport, error) {

@@ -50,7 +50,7 @@ func (s *Settings) Examine(ctx context.Context, needs transport.Needs) error {
 // examineConnections returns an error if the pool has too few connections for a subscription.
 func examineConnections(d dialect.Dialect, conns dbpool.Connections) error {
 	if size := conns.Size(); d.Name() == dialect.Postgres && size > 0 && size < connectionsLeast {
-		return fmt.Errorf("the database may have %d connections, and the log needs %d: raise its max_open", size, connectionsLeast)
+		return fmt.Errorf("the database pool allows %d connections, but the log needs %d: raise its max_open", size, connectionsLeast)
 	}
 	return nil
 }
@@ -80,7 +80,7 @@ func warnOfAbandoned(ctx context.Context, tables *store, needs transport.Needs) 
 		if !g.Abandoned() {
 			continue
 		}
-		remedy := "start its service or, if no program uses the group any more, remove it with `seambus log remove`"
+		remedy := "start its service or, if the group is no longer used, remove it with `seambus log remove`"
 		if slices.Contains(needs.Subscriptions, transport.Subscription{Topic: g.Topic, Group: g.Name}) {
 			remedy = "start this service"
 		}

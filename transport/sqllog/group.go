@@ -102,7 +102,7 @@ func (m *member) divide(ctx context.Context) error {
 		return err
 	}
 	if !members.has(m.name) {
-		return errors.New("the lease ended before it could be used: is it shorter than the database's response time?")
+		return errors.New("the lease expired before it could be used: is it shorter than the database's response time?")
 	}
 	m.standby.othersWork.Store(m.marked && len(members.staying()) > 0)
 	if end := m.graceEnds.Load(); end != nil && time.Now().Before(*end) {
@@ -134,12 +134,12 @@ func (o *ownership) matches(p position) bool {
 	return !o.gone.Load() && p.owner == o.member.name && p.token == o.token && p.position >= o.stored && p.end >= o.next.Load()
 }
 
-var errNoGroup = errors.New("the group was removed while this program subscribes to it")
+var errNoGroup = errors.New("the group was removed while this process was subscribed to it")
 
 // enterAgain creates the group again. It also creates the topic, because the tables may have been
 // emptied.
 func (m *member) enterAgain(ctx context.Context) error {
-	m.warn("creating the group again, it starts at the oldest message", errNoGroup)
+	m.warn("recreating the group, it starts at the oldest message", errNoGroup)
 	m.lose(m.ownerships()...)
 	m.transport.forget(m.topic.name)
 	if _, err := m.transport.topic(ctx, m.topic.name); err != nil {

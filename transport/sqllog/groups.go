@@ -63,7 +63,7 @@ var (
 	// errHasGroups is returned if the topic has groups.
 	errHasGroups = errors.New("the topic has groups: remove them first")
 	// errInUse is returned if the group has members.
-	errInUse = errors.New("the group has members: stop its processes or, if they were killed, wait until their leases are over")
+	errInUse = errors.New("the group has members: stop its processes or, if they were killed, wait for their leases to expire")
 )
 
 // RemoveFinishedGroup is like RemoveGroup, but if the group has not handled all messages, it

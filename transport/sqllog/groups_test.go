@@ -190,7 +190,7 @@ func TestGroupOfAKilledProcessCanBeRemovedAfterItsLease(t *testing.T) {
 		})
 		endLeases := tr.Kill("billing")
 		err = sqllog.RemoveFinishedGroup(t.Context(), db, "orders", "billing")
-		if !errors.Is(err, sqllog.ErrInUse) || !strings.Contains(err.Error(), "leases are over: 1, at most 59m") && !strings.HasSuffix(err.Error(), "1h0m0s") {
+		if !errors.Is(err, sqllog.ErrInUse) || !strings.Contains(err.Error(), "leases to expire: 1, at most 59m") && !strings.HasSuffix(err.Error(), "1h0m0s") {
 			t.Errorf("removing the group at once = %v, want ErrInUse and the rest of the lease", err)
 		}
 		check(t, endLeases(t.Context()))

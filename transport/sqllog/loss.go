@@ -44,7 +44,7 @@ func (s *store) find(ctx context.Context, topic string, seen ...sighting) (kept 
 
 func (s sighting) lost() error {
 	return fmt.Errorf("the database has lost its latest messages, among them %.80q at position %d of partition %d, for example in a failover; "+
-		"an outbox in the same database sends the rows that it still has: send other events again", s.id, s.position, s.part)
+		"an outbox in the same database republishes the rows that it still has: send other events again", s.id, s.position, s.part)
 }
 
 // checkWritten remembers a message of b. If another server has written b, it first looks for the
@@ -62,8 +62,8 @@ func (t *Transport) checkWritten(ctx context.Context, tp *topic, b *batch) {
 	tp.written = sighting{b.rows[0].partition, b.first, b.rows[0].id, b.server}
 }
 
-var errInboxServer = errors.New("the inbox is on another database server than the log, and that server has restarted or was replaced; " +
-	"if it has lost commits, effects from before the group's stored positions do not happen again: send these events again")
+var errInboxServer = errors.New("the inbox is on another database server than the log, and that server has restarted or was replaced; if it has lost " +
+	"commits, events before the group's stored positions are not redelivered: send these events again")
 
 // checkDropped looks for the last message of some partitions that the member has dropped. It makes one
 // report for all of them. The next round looks at the others.

@@ -38,7 +38,7 @@ func TestStartBlamesTheDriverOnlyIfItRefusesArrays(t *testing.T) {
 	for refuses, connector := range map[bool]driver.Connector{false: lost, true: withoutArrays{lost}} {
 		db := sql.OpenDB(connector)
 		_, err := sqllog.New(t.Context(), db)
-		if strings.Contains(fmt.Sprint(err), "does not take arrays") != refuses || errors.Is(err, io.ErrUnexpectedEOF) == refuses {
+		if strings.Contains(fmt.Sprint(err), "does not support arrays") != refuses || errors.Is(err, io.ErrUnexpectedEOF) == refuses {
 			t.Errorf("the driver refuses arrays: %v; New returns %v", refuses, err)
 		}
 		_ = db.Close()

@@ -77,7 +77,7 @@ func (s *store) open(ctx context.Context, migrate bool) error {
 	return s.checkDriver(ctx)
 }
 
-var errDriver = errors.New("the driver does not take arrays: open the database with github.com/jackc/pgx/v5/stdlib")
+var errDriver = errors.New("the database driver does not support arrays: open the database with github.com/jackc/pgx/v5/stdlib")
 
 func (s *store) checkDriver(ctx context.Context) error {
 	if s.Name() != dialect.Postgres {

@@ -28,7 +28,7 @@ func (t *Transport) watchUnread(ctx context.Context, tp *topic) {
 		err := t.store.rows(t.ctx, func(r *sql.Rows) error { return r.Scan(&groups) }, `SELECT count(*) FROM seambus_log_groups WHERE topic = $1`, tp.name)
 		if err == nil && groups == 0 {
 			log.Warn("no group reads the topic, its events wait in the log", "topic", tp.name, "transport", "sql",
-				"remedy", "if a consumer runs, give its transport this database: run seambus check with the files of both services")
+				"remedy", "if a consumer is running, point its transport at this database: run seambus check with the config files of both services")
 		}
 	})
 }

@@ -125,7 +125,7 @@ func (t *Transport) span(ctx context.Context, from Queue, topic string) (*queue,
 	from.External = true
 	name, err := nameOf(from.Name)
 	if err == nil && from.DeduplicationIDs == "" && !from.standard() {
-		err = errors.New("DeduplicationIDs is empty: set unique if each event has its own deduplication id, or reused if a new event may have an earlier one")
+		err = errors.New("DeduplicationIDs is empty: set unique if each event has its own deduplication ID, or reused if a new event may reuse an earlier ID")
 	}
 	if err := errors.Join(err, from.check()); err != nil {
 		return nil, nil, err
@@ -168,7 +168,7 @@ func (t *snsTopics) noCircle(ctx context.Context, q *queue, r route) error {
 		circle = found.confirmed() || found.arn == pendingConfirmation
 	}
 	if circle {
-		return fmt.Errorf("queue %q receives the messages of this topic, so the bridge would move each message again and again: give the topic another queue", q.name)
+		return fmt.Errorf("queue %q receives the messages of this topic, so the bridge would move each message in an endless loop: use another queue for the topic", q.name)
 	}
 	return nil
 }
@@ -255,7 +255,7 @@ func (b *bridge) move(msg *message.Message) {
 	case errors.Is(err, transport.ErrRefused), errors.Is(err, transport.ErrTooLarge):
 		b.refused.Add(1)
 		pause := min(leastRefusedStep<<min(max(h.deliveries-1, 0), 20), maxRefusedPause)
-		b.log.Error("bridge: the topic refuses a message; its group waits behind it",
+		b.log.Error("bridge: the topic rejected a message, which blocks its message group",
 			"event_id", msg.UUID, "group_id", h.group, "again_in", pause, "error", err)
 		if d, ok := transport.FromContext(msg.Context()); ok {
 			d.SetDelay(pause)

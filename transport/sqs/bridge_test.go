@@ -467,7 +467,7 @@ func TestBridgeRefusesUnsuitableQueues(t *testing.T) {
 		"missing.fifo":     {"missing.fifo", "does not exist", "ask its owner"},
 		"standard":         {"standard", "no deduplication ids"},
 		"short.fifo":       {"maxReceiveCount", "AllowNativeRedrive"},
-		"orders_one.fifo":  {"orders_one.fifo", "again and again"},
+		"orders_one.fifo":  {"orders_one.fifo", "endless loop"},
 		"":                 {"ends in .fifo"},
 		"not a name.fifo":  {"not a name.fifo"},
 		"http://x/bad.fif": {"bad.fif"},
@@ -478,7 +478,7 @@ func TestBridgeRefusesUnsuitableQueues(t *testing.T) {
 	straight := open(t, b)
 	publish(t, straight, keyed("a", "a1"))
 	_, err := straight.Bridge(t.Context(), sqs.Queue{Name: queue, DeduplicationIDs: "unique"}, topic)
-	wantError(t, err, "again and again")
+	wantError(t, err, "endless loop")
 	if slices.Contains(b.Queues(), "missing.fifo") {
 		t.Error("an external queue was created")
 	}

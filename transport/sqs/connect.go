@@ -41,7 +41,7 @@ const connections = 256
 
 func clients(ctx context.Context, region, profile, endpoint string) (*awssqs.Client, *awssns.Client, error) {
 	if password.InSource(endpoint).All() && password.MayBeIn(endpoint) { // the SDK's errors would quote it
-		return nil, nil, errors.New("endpoint has a login that cannot be read: leave it out, because AWS uses none")
+		return nil, nil, errors.New("endpoint contains credentials that cannot be parsed: remove them, because AWS does not use them")
 	}
 	cfg, err := awsconfig.LoadDefaultConfig(ctx, func(o *awsconfig.LoadOptions) error {
 		o.Region, o.SharedConfigProfile = region, profile

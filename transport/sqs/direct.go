@@ -19,7 +19,7 @@ import (
 func (t *Transport) directQueue(ctx context.Context, tg topicGroup) (*queue, error) {
 	group, err := t.cfg.groupOf(tg.topic)
 	if err == nil && group != tg.group {
-		return nil, fmt.Errorf("messages of topic %q go directly to the queue of group %q, so group %q would get none: use WithFanout, or fanout in the configuration", tg.topic, group, tg.group)
+		return nil, fmt.Errorf("messages of topic %q go directly to the queue of group %q, so group %q would receive none: use WithFanout, or fanout in the configuration", tg.topic, group, tg.group)
 	}
 	if declared := err == nil && !t.cfg.inferred[tg]; declared || tg.group == deadGroup && t.cfg.isDead(tg.topic) {
 		return t.queue(ctx, tg)
@@ -68,7 +68,7 @@ func (t *Transport) AwaitQueue(topic, queue string) {
 }
 
 func (c *config) notSwitchedError(topic, queueARN string) error {
-	return fmt.Errorf("%w: the outbox has sent this topic directly to queue %s, which is not subscribed to %s, so its group would miss events: "+
-		"deploy that group with fanout: sns, or run `seambus create` with its configuration; if the group is retired, delete its queue, "+
-		"or deploy once with the topic under the key unread", transport.ErrTopicUnavailable, nameInARN(queueARN), c.destination(topic))
+	return fmt.Errorf("%w: the outbox has sent this topic directly to queue %s, which is not subscribed to %s, so its group would miss "+
+		"events: deploy that group with fanout: sns, or run `seambus create` with its configuration; if the group is "+
+		"retired, delete its queue, or deploy once with the topic under the unread setting", transport.ErrTopicUnavailable, nameInARN(queueARN), c.destination(topic))
 }

@@ -50,7 +50,7 @@ func (s *Settings) Examine(ctx context.Context, needs transport.Needs) error {
 		case required:
 			errs = append(errs, r.err)
 		default:
-			unready("the outbox cannot publish to a topic of the settings: " + r.err.Error())
+			unready("the outbox cannot publish to a configured topic: " + r.err.Error())
 		}
 	}
 	subscribe := func(sub transport.Subscription) []checked {
@@ -118,8 +118,8 @@ func (s *Settings) warnOfProducer(needs transport.Needs, warn func(string)) {
 	}
 	for _, sub := range needs.Subscriptions {
 		if slices.Contains(needs.DeadLetters, sub.Topic+"_"+sub.Group+"_dead") {
-			warn(fmt.Sprintf("it is unknown whether the program handles %s/%s, and otherwise it does not start: "+
-				"if it only publishes, move the entry from subscriptions to queues; see docs/reference/sqs.md", sub.Topic, sub.Group))
+			warn(fmt.Sprintf("it is unknown whether the program handles %s/%s; if not, it will fail to start: if it only publishes, "+
+				"move the entry from subscriptions to queues; see docs/reference/sqs.md", sub.Topic, sub.Group))
 		}
 	}
 }

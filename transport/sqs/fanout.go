@@ -110,7 +110,7 @@ func (t *Transport) letIn(ctx context.Context, q *queue, arn string) error {
 		case !t.cfg.changesPolicy(q), t.cfg.dry:
 			return nil
 		case try == policyTries:
-			return fmt.Errorf("policy of queue %q: another program changes it at the same time and removes the statement for %q", q.name, arn)
+			return fmt.Errorf("policy of queue %q: another program is changing it concurrently and removes the statement for %q", q.name, arn)
 		}
 		if try > 0 && !clock.Sleep(ctx, time.Second<<(try-1)) { // SQS may return the old policy for up to a minute
 			return fmt.Errorf("policy of queue %q: %w", q.name, ctx.Err())
@@ -179,7 +179,7 @@ func (t *snsTopics) attach(ctx context.Context, q *queue, arn string, allowFilte
 	if err != nil {
 		return fmt.Errorf("subscribe queue %q to %q: %w", q.name, arn, sqsapi.OfCall(err))
 	}
-	t.cfg.reportChangef("subscribed queue %s to %s; it gets only events that are published from now on", q.name, arn)
+	t.cfg.reportChangef("subscribed queue %s to %s; it receives only events that are published from now on", q.name, arn)
 	return nil
 }
 
@@ -260,7 +260,7 @@ func (t *snsTopics) checkSubscription(ctx context.Context, q *queue, arn string,
 	case alters:
 		errs = append(errs, t.alterSubscription(ctx, q, arn, rawDelivery, "true"))
 	default:
-		wrong("RawMessageDelivery %q, which wraps every message: set it to true, or set the key alter", attrs[rawDelivery])
+		wrong("RawMessageDelivery %q, which wraps every message: set it to true, or enable the alter setting", attrs[rawDelivery])
 	}
 	switch {
 	case allowFilter || len(filterOf(attrs)) == 0:

@@ -110,7 +110,7 @@ func TestSubscriptionWithoutRawDeliveryIsRefusedOrCorrected(t *testing.T) {
 	}); err != nil {
 		t.Fatal(err)
 	}
-	wantError(t, subscribe(t, fanned(t, b), group), "RawMessageDelivery", "the key alter")
+	wantError(t, subscribe(t, fanned(t, b), group), "RawMessageDelivery", "the alter setting")
 	if err := subscribe(t, fanned(t, b, sqs.WithAlter()), group); err != nil {
 		t.Error(err)
 	}

@@ -42,9 +42,9 @@ func (s *source) expiring() []*batchItem {
 		case h.state == returning || h.state == gone:
 		case left <= 0 && h.state != deleting: // an acknowledged message is still deleted with its old receipt
 			if h.extensible() {
-				s.log.Warn("lease has ended, because the calls to extend it failed", "event_id", h.msg.UUID)
+				s.log.Warn("lease expired because the calls to extend it failed", "event_id", h.msg.UUID)
 			} else {
-				s.log.Warn("lease has ended, because SQS extends it no further", "event_id", h.msg.UUID)
+				s.log.Warn("lease expired because SQS allows no further extension", "event_id", h.msg.UUID)
 			}
 			items = append(items, s.lose(h)...)
 		case h.state == waiting && now.Sub(h.received) >= maxWait:

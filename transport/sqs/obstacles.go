@@ -26,8 +26,8 @@ func (t *snsTopics) obstacles(ctx context.Context, q *queue, arn, policyText str
 	case allows == no:
 		wrong = append(wrong, fmt.Errorf("the policy of queue %q does not let SNS deliver: allow sqs:SendMessage for the service sns.amazonaws.com if aws:SourceArn is %q", q.name, arn))
 	case allows == maybe || denies == maybe:
-		unknown = append(unknown, fmt.Sprintf("it is unknown whether the policy of queue %q lets SNS topic %q deliver, because Seambus cannot evaluate one of its statements: "+
-			"publish an event and see that it arrives", q.name, arn))
+		unknown = append(unknown, fmt.Sprintf("it is unknown whether the policy of queue %q lets SNS topic %q deliver, because Seambus cannot evaluate "+
+			"one of its statements: publish an event and check that it arrives", q.name, arn))
 	}
 
 	// checkQueue has made sure that the queue accepts this program's messages. Those of other

@@ -165,7 +165,7 @@ func (s *source) Flush(ctx context.Context) error {
 	polling := s.polling
 	s.mu.Unlock()
 	if polling > 0 && ctx.Err() == nil {
-		s.log.Info("stopping: waits for the end of the long poll", "longest", s.cfg.LongPoll)
+		s.log.Info("shutdown is waiting for the long poll to return", "longest", s.cfg.LongPoll)
 	}
 	select {
 	case <-s.idle:
@@ -198,7 +198,7 @@ func (s *source) Leave() {
 	unsettled := len(s.held)
 	s.mu.Unlock()
 	if unsettled > 0 {
-		s.log.Warn("stopped before the broker knew all results; it delivers these messages again when their leases have ended", "messages", unsettled)
+		s.log.Warn("stopped before all messages were settled; the broker redelivers them when their leases expire", "messages", unsettled)
 	}
 	close(s.beating)
 	s.deletes.close(ctx)

@@ -102,7 +102,7 @@ func TestStandardQueueIsOnlyRead(t *testing.T) {
 	tr := open(t, b, standardQueue(uploads))
 	wantError(t, tr.CheckTopic(topic), "standard queue")
 	wantError(t, tr.Publisher().Publish(topic, keyed("a", "a1")), "standard queue")
-	wantError(t, subscribe(t, tr, group), "never gets it", "allow_native_redrive")
+	wantError(t, subscribe(t, tr, group), "never receives it", "allow_native_redrive")
 	wantError(t, subscribe(t, open(t, b, standardQueue("absent")), group), "ask its owner")
 	_, err := sqs.New(b, standardQueue(uploads), sqs.WithFanout(fakeaws.SNS{Broker: b}))
 	wantError(t, err, "fanout_topics")

@@ -98,7 +98,7 @@ func TestStoppingMemberLogsWhatItWaitsFor(t *testing.T) {
 		if err := sub.Drain(t.Context()); err != nil {
 			t.Error(err)
 		}
-		if !strings.Contains(said.String(), "waits for the end of the long poll") || !strings.Contains(said.String(), "longest=20s") {
+		if !strings.Contains(said.String(), "waiting for the long poll to return") || !strings.Contains(said.String(), "longest=20s") {
 			t.Errorf("the log is %q", said.String())
 		}
 	})

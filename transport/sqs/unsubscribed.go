@@ -168,7 +168,7 @@ func (t *Transport) requireSubscription(ctx context.Context, topic string) error
 	case found.problem != "":
 		next.err = unread.Error(found.problem + ": " + subscribeFirst)
 	case last.waiting && next.subscriptions != last.subscriptions: // a starting service may be about to subscribe further groups
-		next.err = fmt.Errorf("%w: %s has a new subscription, and its events wait a few seconds for further ones", transport.ErrTopicUnavailable, t.cfg.destination(topic))
+		next.err = fmt.Errorf("%w: %s has a new subscription, so its events wait a few seconds in case more subscriptions follow", transport.ErrTopicUnavailable, t.cfg.destination(topic))
 	default:
 		next.waiting = false
 		t.awaited.CompareAndDelete(topic, queue)

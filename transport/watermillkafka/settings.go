@@ -131,10 +131,10 @@ func (s *Settings) client() (*sarama.Config, error) {
 	c.Producer.Return.Successes, c.Producer.Return.Errors, c.Consumer.Return.Errors = true, true, true
 	errs := []error{c.Validate()}
 	if c.Producer.RequiredAcks != sarama.WaitForAll {
-		errs = append(errs, fmt.Errorf("sarama: Producer.RequiredAcks is %d, so a new leader may lack events: set it to WaitForAll", c.Producer.RequiredAcks))
+		errs = append(errs, fmt.Errorf("sarama: Producer.RequiredAcks is %d, so a leader change can lose events: set it to WaitForAll", c.Producer.RequiredAcks))
 	}
 	if p := c.Producer.Partitioner; p != nil && !p("").RequiresConsistency() {
-		errs = append(errs, errors.New("sarama: Producer.Partitioner ignores the key, so events lose their order: use a hash partitioner"))
+		errs = append(errs, errors.New("sarama: Producer.Partitioner ignores the key, which breaks per-key ordering: use a hash partitioner"))
 	}
 	return c, errors.Join(errs...)
 }

@@ -15,7 +15,7 @@ func guessesTypes(ctx context.Context, db *sql.DB) (bool, error) {
 	const sent = "a"
 	var got string
 	if err := db.QueryRowContext(ctx, `SELECT $1::text`, []byte(sent)).Scan(&got); err != nil {
-		return false, fmt.Errorf("find out how the driver sends bytes: %w", err)
+		return false, fmt.Errorf("detect how the driver sends bytes: %w", err)
 	}
 	return got != sent, nil
 }

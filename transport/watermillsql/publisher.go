@@ -44,7 +44,7 @@ func (p publisher) Publish(topic string, msgs ...*message.Message) error {
 	// The messages are the cause only if the table takes a plain one.
 	plain := message.NewMessage(uuid.NewString(), []byte("{}"))
 	if trial := (executor{DB: d.db, ctx: ctx, database: d, topic: topic, trial: true}).insert(plain); trial != nil {
-		return fmt.Errorf("%w: its table takes no plain message either, check its columns: %w", transport.ErrTopicUnavailable, trial)
+		return fmt.Errorf("%w: its table also rejects a minimal message, check its columns: %w", transport.ErrTopicUnavailable, trial)
 	}
 	return fmt.Errorf("%w: %w", transport.ErrRefused, err)
 }

@@ -54,11 +54,11 @@ func (s *Settings) driver() wmdriver.Driver {
 	return wmdriver.Driver{Scheme: scheme, Connect: s.open, Topic: s.topic, What: "the pair of tables of topic %q", New: transport.Resource{Kind: "tables"}, Creates: s.Create}
 }
 
-var errSQLite = errors.New("the database is SQLite: use PostgreSQL, MySQL or MariaDB, or the transport sql")
+var errSQLite = errors.New("the database is SQLite: use PostgreSQL, MySQL or MariaDB, or the sql transport")
 
 func (s *Settings) open(ctx context.Context, needs transport.Needs) (wmdriver.Broker, error) {
 	if needs.Database == nil {
-		return nil, errors.New("no database: open the settings with package config, or set Database in the needs")
+		return nil, errors.New("no database: open the settings with package config, or set Needs.Database")
 	}
 	db, err := needs.Database(s.Database)
 	if err := errors.Join(s.Check(), err); err != nil {

@@ -98,7 +98,7 @@ func (s *Settings) Check() error {
 		errs = append(errs, &transport.SettingError{Problem: "receivers, lease or long_poll is too small", Remedy: "set at least 1, 2s and 1s"})
 	}
 	if s.DeduplicationIDs != "" && sqsapi.IDHeader(s.DeduplicationIDs) == "" {
-		errs = append(errs, &transport.SettingError{Key: "deduplication_ids", Problem: fmt.Sprintf("%.40q is unknown", s.DeduplicationIDs), Remedy: "write unique or reused"})
+		errs = append(errs, &transport.SettingError{Key: "deduplication_ids", Problem: fmt.Sprintf("%.40q is unknown", s.DeduplicationIDs), Remedy: "use unique or reused"})
 	}
 	return errors.Join(errs...)
 }

@@ -92,7 +92,7 @@
 
 - promise: A server's parameter in an AMQP URL is refused by name.
   file: transport/rabbitmq/url.go
-  old: refuse(name, "it is a setting of the server", "remove this parameter")
+  old: refuse(name, "it is a server-side setting", "remove this parameter")
   new: continue
   package: transport/rabbitmq
   test: TestMistakeInAStandardURLIsNamed

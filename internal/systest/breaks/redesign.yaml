@@ -1,6 +1,6 @@
 - promise: During a change of broker, one that cannot show its events does not count as empty.
   file: internal/broker/abilities.go
-  old: 'return fmt.Errorf("the topic is changing its broker, and %s does not show which events wait: %w", one.Capabilities().Name, errors.ErrUnsupported)'
+  old: 'return fmt.Errorf("the topic is moving to another broker, and %s cannot list its waiting events: %w", one.Capabilities().Name, errors.ErrUnsupported)'
   new: 'continue'
   package: internal/broker
   test: TestABrokerOfAChangeThatCannotBeAskedDoesNotCountAsEmpty

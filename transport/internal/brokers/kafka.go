@@ -15,7 +15,7 @@ func CheckKafkaTLS(cert, key string) error {
 	if (cert == "") == (key == "") {
 		return nil
 	}
-	return &transport.SettingError{Key: "tls", Problem: "a certificate needs its key, and a key its certificate", Remedy: "set both cert and key"}
+	return &transport.SettingError{Key: "tls", Problem: "a client certificate requires both cert and key", Remedy: "set both cert and key"}
 }
 
 // KafkaClearTextError returns the error for a SASL login that sends its password or token, in settings
@@ -57,39 +57,39 @@ func (t *KafkaTopic) Warnings() (all []string) {
 			all = append(all, fmt.Sprintf("topic %q ", t.Name)+fmt.Sprintf(format, args...))
 		}
 	}
-	warnIf(t.compacted(), "is compacted, so a group that is behind gets only the last event of each key, and reports no loss: %s", compactionRemedy)
+	warnIf(t.compacted(), "is compacted, so a lagging group receives only the last event of each key, and reports no loss: %s", compactionRemedy)
 	deletes := !t.compacted() || strings.Contains(t.Settings["cleanup.policy"], "delete")
 	if ms, ok := number(t.Settings["retention.ms"]); ok && deletes {
-		warnIf(ms < (24*time.Hour).Milliseconds(), "has retention.ms %d, so a group that is %v behind loses events: raise it to a day or more",
+		warnIf(ms < (24*time.Hour).Milliseconds(), "has retention.ms %d, so a group that is %v behind loses events: raise it to at least a day",
 			ms, time.Duration(ms)*time.Millisecond)
 	}
 	if bytes, ok := number(t.Settings["retention.bytes"]); ok {
-		warnIf(deletes, "has retention.bytes %d, so a full partition deletes events before their time, also unread ones: set it to -1", bytes)
+		warnIf(deletes, "has retention.bytes %d, so a full partition deletes events early, including unread ones: set it to -1", bytes)
 	}
-	warnIf(t.Replicas == 1 && t.Brokers > 1, "has only one replica, so its events are lost with one broker's disk: raise its replication factor to 3")
+	warnIf(t.Replicas == 1 && t.Brokers > 1, "has only one replica, so a single disk failure loses its events: raise its replication factor to 3")
 	warnIf(t.Replicas > 1 && t.Settings["min.insync.replicas"] == "1",
 		"has min.insync.replicas 1, so one broker may have the only copy of a published event: set it to 2, with 3 replicas")
 	warnIf(t.Settings["unclean.leader.election.enable"] == "true",
-		"has unclean.leader.election.enable, so a replica that lacks published events can become the leader: set it to false")
+		"has unclean.leader.election.enable, so an out-of-sync replica can become the leader and lose events: set it to false")
 	return all
 }
 
 // UnknownKafkaSettings returns the warning for a topic whose settings the broker does not show.
 func UnknownKafkaSettings(topic string, err error) string {
-	return fmt.Sprintf("size limit, retention and compaction of topic %q are unknown (%v): give this user DescribeConfigs on the topic", topic, err)
+	return fmt.Sprintf("size limit, retention and compaction of topic %q are unknown (%v): grant this user DescribeConfigs on the topic", topic, err)
 }
 
 // LogCompaction warns if the topic is compacted. scheme names the transport.
 func (t *KafkaTopic) LogCompaction(ctx context.Context, log *slog.Logger, scheme string) {
 	if t.compacted() {
-		log.WarnContext(ctx, scheme+": topic is compacted, a group that is behind gets only the last event of each key",
+		log.WarnContext(ctx, scheme+": topic is compacted, a lagging group receives only the last event of each key",
 			slog.String("topic", t.Name), slog.String("remedy", compactionRemedy))
 	}
 }
 
 // PartialCommitsRemedy is the advice for a group with commits for only some partitions.
-const PartialCommitsRemedy = "if the group began with the newest records, as watermill-kafka does by default, " +
-	"use the transport kafka and set begin_with: new before the first start; see docs/operations/groups.md"
+const PartialCommitsRemedy = "if the group started at the newest records, as watermill-kafka does by default, use the kafka transport " +
+	"and set begin_with: new before its first start; see docs/operations/groups.md"
 
 // LogPartialCommits warns if a group that has commits lacks them for some partitions.
 func LogPartialCommits(ctx context.Context, log *slog.Logger, scheme, topic, group string, missing []int32) {

@@ -39,8 +39,8 @@ func SQSWarnings(queue string, attrs map[string]string) (all []string) {
 }
 
 // ContentDeduplicationHarm follows the name of a queue or an SNS topic.
-const ContentDeduplicationHarm = "has ContentBasedDeduplication, so it drops the second of two equal messages within five minutes, " +
-	"if another program sends them without a deduplication id: turn it off, and let such programs send a UUID"
+const ContentDeduplicationHarm = "has ContentBasedDeduplication, so it drops the second of two identical messages within five minutes if an external " +
+	"producer sends them without a deduplication ID: turn it off, and make such producers send a UUID"
 
 // leastReceives is the lowest maxReceiveCount of a redrive policy that keeps the order, and the highest
 // that SQS allows.
@@ -54,10 +54,10 @@ func SQSRedriveHarm(queue string, attrs map[string]string) string {
 	}
 	harm := "later messages of its key are handled first"
 	if !strings.HasSuffix(queue, ".fifo") {
-		harm = "the group never gets it"
+		harm = "the group never receives it"
 	}
-	return fmt.Sprintf("queue %q has a redrive policy that moves a message away after %d receives: then %s, "+
-		"and each return of an unhandled message counts as a receive; set maxReceiveCount to %d", queue, n, harm, leastReceives)
+	return fmt.Sprintf("queue %q has a redrive policy that moves a message away after %d receives: then %s, and returning an "+
+		"unhandled message also counts as a receive; set maxReceiveCount to %d", queue, n, harm, leastReceives)
 }
 
 // redriveAfter returns the number of receives in a redrive policy. The number may be written as a

@@ -87,7 +87,7 @@ func (b *Board) end(s subject, c *calls, err error) {
 	switch {
 	case err == nil:
 		if c.logged {
-			b.log.Info("transport works again", "topic", s.topic, "group", s.group, "call", s.what, "after", c.ended.Sub(c.since))
+			b.log.Info("transport recovered", "topic", s.topic, "group", s.group, "call", s.what, "after", c.ended.Sub(c.since))
 		}
 		*c = calls{since: c.ended, running: c.running}
 	case !errors.Is(err, context.Canceled):

@@ -37,7 +37,7 @@ func TestCallsWithoutSuccessAreAStallAfter30Seconds(t *testing.T) {
 		wantShown(t, b, stalled+"refused")
 		b.Try("orders", "mail", "read")(nil)
 		wantShown(t, b, "")
-		if text := log.String(); strings.Count(text, "transport stalled") != 1 || strings.Count(text, "works again") != 1 {
+		if text := log.String(); strings.Count(text, "transport stalled") != 1 || strings.Count(text, "transport recovered") != 1 {
 			t.Errorf("want one line for the stall and one for its end:\n%s", text)
 		}
 	})

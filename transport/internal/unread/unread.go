@@ -18,5 +18,5 @@ func (t Topics) Has(topic string) bool { return slices.Contains(t, topic) || sli
 // Error returns the error for a message that the broker would drop. It matches
 // [transport.ErrTopicUnavailable]. cause has the form "problem: remedy".
 func Error(cause string) error {
-	return fmt.Errorf("%w: %s; if the topic needs no group, list it under the key unread", transport.ErrTopicUnavailable, cause)
+	return fmt.Errorf("%w: %s; if the topic needs no group, list it under the unread setting", transport.ErrTopicUnavailable, cause)
 }
