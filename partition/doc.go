@@ -1,5 +1,5 @@
-// Package partition keeps events with the same partition key in order while it lets events with
-// different keys run in parallel. It has a stable hash of the key, lanes (one FIFO queue for each
-// key), and a low watermark: the offset below which all work is finished. It imports only the
-// standard library.
+// Package partition provides the building blocks for handling events with different partition keys
+// in parallel while preserving the ordering of each key: a stable hash ([Of]), a FIFO queue per key
+// ([Lanes]), and a low watermark for committing offsets ([Watermark]). It imports only the standard
+// library.
 package partition

@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// Errors to compare with errors.Is.
+// Sentinel errors, for use with errors.Is.
 var (
 	// ErrClosed means that the lanes are closed.
 	ErrClosed = errors.New("partition: lanes are closed")
@@ -15,21 +15,22 @@ var (
 	errFull = errors.New("partition: lanes are full")
 )
 
-// LanesConfig limits [Lanes]. Default: no limits.
+// LanesConfig sets the limits of [Lanes]. The zero value has no limits.
 type LanesConfig struct {
-	// MaxInFlight limits the items that are taken but not yet settled. Zero means no limit.
+	// MaxInFlight limits the number of items that are taken but not yet settled. Zero means no
+	// limit.
 	MaxInFlight int
-	// MaxHeld limits all items: waiting, delayed and in flight. Zero means no limit. While the
-	// lanes are full, Add blocks and TryAdd returns an error.
+	// MaxHeld limits the total number of items: waiting, delayed and in flight. At this limit, Add
+	// blocks and TryAdd returns an error. Zero means no limit.
 	MaxHeld int
 }
 
-// Lanes holds one FIFO queue for each key. Workers take items of different keys in parallel. While
-// items of a key are in flight, no other call can take items of that key, so each key stays in
-// order. A failing or delayed item holds up only its own key. Items with an empty key have no
-// order.
+// Lanes is a work queue with one FIFO lane per key. Workers take items with different keys in
+// parallel, but while items of a key are in flight, no other call can take that key. This preserves
+// per-key ordering, and a failing or delayed item blocks only its own key. Items with an empty key
+// are unordered.
 //
-// Lanes is safe for concurrent use. It starts no goroutines; it has a timer for each delayed key. A
+// Lanes is safe for concurrent use. It starts no goroutines and uses one timer per delayed key. A
 // key uses memory only while it has items.
 type Lanes[T any] struct {
 	cfg LanesConfig
@@ -57,8 +58,8 @@ type lane[T any] struct {
 	next       *lane[T] // in the ready queue
 }
 
-// Taken is an item in flight. The first call of Done or Retry settles it. Later calls change
-// nothing and return false.
+// Taken is an item in flight. The first call to Done or Retry settles it; later calls do nothing
+// and return false.
 type Taken[T any] struct {
 	Key  string
 	Item T
@@ -79,8 +80,8 @@ func NewLanes[T any](cfg LanesConfig) *Lanes[T] {
 	return &Lanes[T]{cfg: cfg, keys: make(map[string]*lane[T]), takers: make(chan struct{}, 1), adders: make(chan struct{}, 1)}
 }
 
-// Add appends item to the lane of key. While the lanes are full, it blocks until there is room or
-// ctx ends. After Close it returns [ErrClosed].
+// Add appends item to the lane of key. If the lanes are full, it blocks until there is room or ctx
+// is canceled. After Close, it returns [ErrClosed].
 func (l *Lanes[T]) Add(ctx context.Context, key string, item T) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -111,8 +112,8 @@ type Keyed[T any] struct {
 	Item T
 }
 
-// TryAddAll adds items in their order. It is faster than a TryAdd for each item. If the lanes
-// refuse an item, it returns the error and the number of items that it added before.
+// TryAddAll adds items in order, and is faster than calling TryAdd for each one. If an item is
+// rejected, it returns the number of items added so far and the error.
 func (l *Lanes[T]) TryAddAll(items []Keyed[T]) (added int, err error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -169,9 +170,8 @@ func (l *Lanes[T]) laneOf(key string) *lane[T] {
 	return ln
 }
 
-// Take returns the first item of a key that is ready. It blocks while no key is ready or
-// MaxInFlight items are in flight. It returns ctx's error when ctx ends and [ErrClosed] after
-// Close.
+// Take returns the first item of a ready key. It blocks while no key is ready or MaxInFlight items
+// are in flight. It returns the context's error if ctx is canceled, and [ErrClosed] after Close.
 func (l *Lanes[T]) Take(ctx context.Context) (*Taken[T], error) {
 	var one [1]*Taken[T] // saves an allocation
 	batch, err := l.take(ctx, one[:0], 1)
@@ -181,9 +181,9 @@ func (l *Lanes[T]) Take(ctx context.Context) (*Taken[T], error) {
 	return batch[0], nil
 }
 
-// TakeBatch blocks like Take, but returns up to n items that are ready at that moment. Several
-// items of the same key are next to each other, in their order. Other calls can take items of that
-// key only after all of these are settled.
+// TakeBatch blocks like Take, but returns up to n items that are ready at that moment. Items with
+// the same key are adjacent and in order. Other calls cannot take that key until all of them are
+// settled.
 func (l *Lanes[T]) TakeBatch(ctx context.Context, n int) ([]*Taken[T], error) {
 	return l.take(ctx, nil, n)
 }
@@ -267,8 +267,9 @@ func (t *Taken[T]) Done() bool {
 	return true
 }
 
-// Retry puts the item back at the head of its key. It can be taken again after delay; later items
-// of the key wait behind it. Retry returns false and does nothing if the item is already settled.
+// Retry puts the item back at the head of its lane. It can be taken again after delay, and blocks
+// later items with the same key until then. Retry does nothing and returns false if the item is
+// already settled.
 func (t *Taken[T]) Retry(delay time.Duration) bool {
 	l := t.lanes
 	l.mu.Lock()
@@ -359,7 +360,7 @@ func (l *Lanes[T]) wakeTaker() {
 	}
 }
 
-// Len returns the number of all items: waiting, delayed and in flight.
+// Len returns the total number of items: waiting, delayed and in flight.
 func (l *Lanes[T]) Len() int {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -373,8 +374,8 @@ func (l *Lanes[T]) InFlight() int {
 	return l.inFlight
 }
 
-// Close makes all later and all blocked calls of Add and Take return [ErrClosed]. Items in flight
-// can still be settled. Calling Close again has no effect.
+// Close makes blocked and future calls to Add and Take return [ErrClosed]. Items in flight can
+// still be settled. Close is idempotent.
 func (l *Lanes[T]) Close() {
 	l.mu.Lock()
 	defer l.mu.Unlock()

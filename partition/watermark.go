@@ -6,12 +6,12 @@ import (
 	"sync"
 )
 
-// Watermark finds the offset below which all work is finished, although work finishes in any order.
-// This is the offset that a consumer of a log may commit.
+// Watermark tracks the offset below which all work is finished, even if work finishes out of order.
+// This is the offset that a log consumer can safely commit.
 //
-// Begin the offsets in ascending order. Gaps between them count as finished. Memory grows with the
-// number of offsets that were begun since the oldest unfinished one. The zero value is ready to
-// use. Watermark is safe for concurrent use.
+// Call Begin with ascending offsets; gaps between them count as finished. Memory use grows with the
+// number of offsets begun since the oldest unfinished one. The zero value is ready to use, and
+// Watermark is safe for concurrent use.
 type Watermark struct {
 	mu      sync.Mutex
 	entries []mark // ascending; the first one is unfinished

@@ -11,11 +11,12 @@ import (
 	"github.com/seambus/seambus/internal/events/metadata"
 )
 
-// Delivery describes one delivery of a message. The transport puts it into the message's context
-// and does not change its fields later. SetDelay and Delay are safe for concurrent use.
+// Delivery describes one delivery of a message; use [FromContext] to get it in a handler. The
+// transport stores it in the message's context and does not change its fields afterward. SetDelay
+// and Delay are safe for concurrent use.
 type Delivery struct {
-	// Topic and Group say to which subscription the message was delivered. Messages with the same
-	// Key keep their order.
+	// Topic and Group identify the subscription that received the message. Messages with the same
+	// Key are delivered in order.
 	Topic string
 	Group string
 	Key   string
@@ -25,34 +26,35 @@ type Delivery struct {
 	// approximate and may include deliveries that no handler received. To count handler calls, use
 	// middleware.Attempt.
 	Deliveries int
-	// RandomID is true if the message has no id, and the broker has no position from which to derive
-	// one. The transport has then given it a random UUID. IDChanged is true if an earlier delivery may
-	// have had another one. An inbox cannot recognise such a copy, and makes it a dead letter.
+	// RandomID is true if the transport assigned a random UUID, because the message has no ID and
+	// the broker has no position to derive one from. IDChanged is true if an earlier delivery may
+	// have had a different UUID. An inbox cannot deduplicate such a message, so it dead-letters it.
 	RandomID, IDChanged bool
-	// Published is when the broker got the message, by the clock of the broker or of Seambus's publisher.
-	// It is zero if that is unknown. It is not the time of the event, which may have waited in an outbox.
+	// Published is when the broker received the message, according to the clock of the broker or of
+	// the Seambus publisher, or zero if unknown. The event itself can be older, because it may have
+	// waited in an outbox.
 	Published time.Time
-	// Full is true if the transport reads no newer messages of the partition until some are finished.
-	// During an outage a bus then moves waiting events into its inbox.
+	// Full is true if the transport has stopped reading the partition until some of its messages are
+	// finished. During an outage, a bus then moves waiting events into its inbox.
 	Full bool
 
 	delay atomic.Int64
 }
 
-// SetDelay sets the delay of the next delivery if this one is nacked. Later events of the key wait
-// behind it. A negative delay counts as zero. A delay above the transport's MaxDelay is reduced to
-// that.
+// SetDelay sets the redelivery delay that applies if this delivery is nacked. Later events with the
+// same key are blocked during the delay. A negative delay counts as zero, and the delay is capped
+// at the transport's MaxDelay.
 func (d *Delivery) SetDelay(delay time.Duration) { d.delay.Store(int64(max(delay, 0))) }
 
-// Delay returns the delay that was set last. Transports call it when a message is nacked.
+// Delay returns the last delay passed to SetDelay. Transports call it when a message is nacked.
 func (d *Delivery) Delay() time.Duration { return time.Duration(d.delay.Load()) }
 
-// EventKey returns the key of the event in msg. Held keys, versions and dead letters are stored
-// under this key. It is empty if the event has no key, and so no order.
+// EventKey returns the key under which the inbox stores the event's blocked state, version and dead
+// letters. It is empty for an event without a key, which is unordered.
 //
-// This is the envelope's key. If the envelope has no key or cannot be read, it is the key by which
-// the broker orders the delivery. If that key is not printable or has more than
-// 255 bytes, the result is its beginning and a digest.
+// The result is the envelope's key or, if the envelope has none or cannot be read, the key by which
+// the broker orders the delivery. If that key is not printable or is longer than 255 bytes, it is
+// shortened to a prefix and a digest.
 func EventKey(msg *message.Message) string {
 	if env, err := event.Of(msg); err == nil && env.PartitionKey != "" {
 		return env.PartitionKey
@@ -74,8 +76,8 @@ func WithDelivery(ctx context.Context, d *Delivery) context.Context {
 // DeliveryKey returns the context key of the *[Delivery].
 func DeliveryKey() any { return deliveryKey{} }
 
-// FromContext returns the delivery to which ctx belongs. It returns false outside a delivery, for
-// example in a plain Watermill router with another subscriber.
+// FromContext returns the [Delivery] stored in ctx. It returns false outside a delivery, for
+// example in a standalone Watermill router with another subscriber.
 func FromContext(ctx context.Context) (*Delivery, bool) {
 	d, ok := ctx.Value(deliveryKey{}).(*Delivery)
 	return d, ok
@@ -83,11 +85,13 @@ func FromContext(ctx context.Context) (*Delivery, bool) {
 
 type settledKey struct{}
 
-// OnSettled returns a context for a message that is about to be published. A transport that is not
-// durable calls fn once after all groups have acknowledged the message. These are the groups that
-// were subscribed when it was published. If there are no groups, Publish fails with
-// [ErrTopicUnavailable]; for a topic in Unread of [Needs], the transport calls fn at once instead.
-// It never calls fn if it loses the message. fn must not block. Durable transports ignore fn.
+// OnSettled returns a context for a message that is about to be published, so that the publisher
+// can learn when a non-durable transport is done with it. The transport calls fn once, after every
+// group that was subscribed at publish time has acknowledged the message. It never calls fn for a
+// message that it loses. fn must not block. Durable transports ignore it.
+//
+// If the topic has no groups, Publish fails with [ErrTopicUnavailable]. For a topic listed in
+// [Needs.Unread], the transport calls fn immediately instead.
 func OnSettled(ctx context.Context, fn func()) context.Context {
 	return context.WithValue(ctx, settledKey{}, fn)
 }

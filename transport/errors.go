@@ -7,42 +7,43 @@ import (
 	"time"
 )
 
-// Errors to compare with errors.Is.
+// Sentinel errors, for use with errors.Is.
 var (
-	// ErrTooLarge means that a message exceeds a limit of the transport. Trying again is useless.
+	// ErrTooLarge means that a message exceeds a limit of the transport. It is not retryable.
 	ErrTooLarge = errors.New("message exceeds a limit of the transport")
-	// ErrRefused means that the broker will never accept the message, for another reason than its
-	// size. Trying again is useless.
+	// ErrRefused means that the broker will never accept the message, for a reason other than its
+	// size. It is not retryable.
 	ErrRefused = errors.New("message refused permanently")
 	// ErrUnavailable means that the broker cannot be reached or is throttling. The message is not
 	// the cause.
 	ErrUnavailable = errors.New("broker unavailable")
-	// ErrUnreachable is the kind of [ErrUnavailable] that may end without a change of the settings:
-	// the broker does not answer, or says that it cannot work now. Wrong credentials, certificates or
-	// permissions and missing topics must not match it. If [Settings] Open or Subscribe return it, a
-	// service with an outbox starts all the same, and tries again.
+	// ErrUnreachable is an [ErrUnavailable] that may resolve without a configuration change: the
+	// broker does not respond, or reports that it is temporarily unavailable. Errors about
+	// credentials, certificates, permissions or missing topics must not match it. If [Settings.Open]
+	// or Subscribe returns it, a service with an outbox still starts, and keeps retrying.
 	ErrUnreachable = fmt.Errorf("%w: no answer", ErrUnavailable)
-	// ErrTopicUnavailable means that the broker answers, but the topic or the message's partition
-	// takes no messages now. The message is not the cause, and other topics may work.
+	// ErrTopicUnavailable means that the broker is reachable, but the topic or the message's
+	// partition is not accepting messages. The message is not the cause, and other topics may work.
 	ErrTopicUnavailable = errors.New("topic unavailable")
 	// ErrSkipped means that a message was not sent because an earlier message with the same key
 	// failed.
 	ErrSkipped = errors.New("not sent: an earlier message of the key failed")
 	// ErrClosed means that the transport, publisher or subscriber is closed.
 	ErrClosed = errors.New("closed")
-	// ErrLeaseLost is the cause of a message context that ended because another consumer may have
+	// ErrLeaseLost is the cancellation cause of a message's context when another consumer may have
 	// received the message.
 	ErrLeaseLost = errors.New("lease lost")
-	// ErrShutdown is the cause of a message context that ended because the time for the shutdown
-	// was over. It is also the error of an event that a stopping service would lose.
+	// ErrShutdown is the cancellation cause of a message's context when the shutdown timeout has
+	// expired. It is also returned for an event that a stopping service would lose.
 	ErrShutdown = errors.New("shutting down")
 )
 
-// AckTimeoutError is the cause of a message context that ended because the broker waits no longer for
-// an ack. It matches [ErrLeaseLost]. Unlike other lost leases, it costs an attempt if the attempt has
-// lasted for half of Timeout or longer. Otherwise a slow handler would be called without end.
+// AckTimeoutError is the cancellation cause of a message's context when the broker has stopped
+// waiting for an ack. It matches [ErrLeaseLost]. Unlike other lost leases, it counts toward the
+// retry limit if the attempt ran for at least half of Timeout, because a slow handler would
+// otherwise be retried forever.
 type AckTimeoutError struct {
-	// Timeout is how long the broker lets a consumer hold a message.
+	// Timeout is how long the broker waits for a consumer's ack.
 	Timeout time.Duration
 	// Remedy tells an operator how to give the handler more time.
 	Remedy string
@@ -55,12 +56,13 @@ func (e *AckTimeoutError) Error() string {
 // Unwrap returns [ErrLeaseLost].
 func (e *AckTimeoutError) Unwrap() error { return ErrLeaseLost }
 
-// Permanent reports whether publishing the message again would fail too. A transport gives such an
-// error only to a message that was refused alone, for a cause in that message.
+// Permanent reports whether err means that retrying the publish would fail again. A transport
+// returns such an error only for a message that was rejected individually, because of its own
+// content.
 func Permanent(err error) bool { return errors.Is(err, ErrTooLarge) || errors.Is(err, ErrRefused) }
 
-// Failure is a message that was not published. If Err is [ErrSkipped], an earlier message of the
-// key failed.
+// Failure describes a message that was not published. If Err is [ErrSkipped], an earlier message
+// with the same key failed.
 type Failure struct {
 	// Index is the position of the message in the call, from 0.
 	Index int
@@ -68,8 +70,8 @@ type Failure struct {
 	Err   error
 }
 
-// PublishError lists the messages of one Publish call that the broker did not accept. It accepted
-// all others. errors.Is and errors.As search all causes.
+// PublishError lists the messages of a Publish call that the broker did not accept; all others were
+// accepted. errors.Is and errors.As match the error of any failed message.
 type PublishError struct {
 	Topic    string
 	Failures []Failure
@@ -97,12 +99,12 @@ func (e *PublishError) Unwrap() []error {
 	return errs
 }
 
-// Failed returns the failed messages of a Publish call with n messages: the error of each, by
-// index. It returns nil if err is nil. No error in the result is nil.
+// Failed maps the index of each failed message to its non-nil error, given the result of a Publish
+// call with n messages. It returns nil if err is nil.
 //
-// If err is not a valid [PublishError], all n messages count as failed, because the publisher may
-// have sent none. This includes a PublishError that is joined with other errors, has no failures,
-// or has an invalid index. A message that is sent twice does less harm than one that is lost.
+// If err is not a valid [PublishError], all n messages count as failed, because none may have been
+// sent and a duplicate is safer than a loss. This includes a PublishError that is joined with other
+// errors, has no failures, or contains an invalid index.
 func Failed(err error, n int) map[int]error {
 	if err == nil {
 		return nil

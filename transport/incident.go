@@ -2,15 +2,16 @@ package transport
 
 import "fmt"
 
-// Reporter may be implemented by a [Transport] that notices stalls, losses or a change of order. A
-// bus shows the incidents in its health and its metrics. The transport logs them itself.
+// Reporter is an optional interface for a [Transport] that detects stalls, message loss or
+// reordering. A bus includes the incidents in its health and metrics. The transport is responsible
+// for logging them.
 type Reporter interface {
-	// Incidents returns the stalls that still last, and the other incidents of the last hour. It
-	// must not ask the broker, and must be safe for concurrent use.
+	// Incidents returns the ongoing stalls, and all other incidents of the last hour. It must not
+	// contact the broker, and must be safe for concurrent use.
 	Incidents() []Incident
 }
 
-// IncidentKind says what an [Incident] means for the messages.
+// IncidentKind classifies an [Incident] by its effect on messages.
 type IncidentKind string
 
 // The kinds of incidents.
@@ -19,19 +20,19 @@ const (
 	Stall IncidentKind = "stall"
 	// Loss means that the broker no longer has messages that a group may not have handled.
 	Loss IncidentKind = "loss"
-	// Disorder means that messages of one key may have overtaken each other.
+	// Disorder means that messages with the same key may have been reordered.
 	Disorder IncidentKind = "disorder"
 )
 
-// Incident is a fault that a transport has noticed and could not prevent.
+// Incident is a fault that a transport detected but could not prevent.
 //
 //nolint:errname // it is a report first; it is an error so that errors.As finds it in a bus.Problem
 type Incident struct {
 	Kind IncidentKind
-	// Topic and Group are the names that the program uses. Group is empty for a publisher, and Topic
-	// is empty if the incident concerns all topics.
+	// Topic and Group are the names used by the program, not by the broker. Group is empty for a
+	// publisher, and Topic is empty if the incident affects all topics.
 	Topic, Group string
-	// Err says what has happened, and when.
+	// Err describes what happened, and when.
 	Err error
 }
 

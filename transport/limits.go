@@ -9,14 +9,14 @@ import (
 	"github.com/seambus/seambus/event"
 )
 
-// Limits describes the largest message that a broker accepts. Zero means no limit. Outboxes check
-// the limits in Record, so the business transaction can still be rolled back.
+// Limits describes the largest message that a broker accepts. Zero means no limit. An outbox checks
+// the limits in Record, while the business transaction can still be rolled back.
 type Limits struct {
 	// MessageBytes limits the size of a message, as returned by Size.
 	MessageBytes int
-	// Size returns the size of a message as the broker counts it: encoded, with names and types. It
-	// must be safe for concurrent use and must not keep the message. If Size is nil, the size is
-	// that of the payload and of the metadata's names and values.
+	// Size returns the size of a message as the broker counts it, including its encoding and the
+	// names and types of its headers. It must be safe for concurrent use and must not retain the
+	// message. If Size is nil, the size is the payload plus the metadata's names and values.
 	Size func(msg *message.Message) int `json:"-"`
 	// Headers limits the number of metadata entries.
 	Headers int
@@ -24,7 +24,7 @@ type Limits struct {
 	KeyBytes int
 }
 
-// LimitError names the limit that a message exceeds. It matches [ErrTooLarge].
+// LimitError reports which limit a message exceeds. It matches [ErrTooLarge].
 type LimitError struct {
 	ID    string
 	Limit string
@@ -67,6 +67,6 @@ func (l Limits) Check(msg *message.Message) error {
 	return errors.Join(errs...)
 }
 
-// Key returns the key by which the broker orders msg, byte for byte. It is empty if msg has no
-// order relative to others. To store or compare the key of an event, use [EventKey].
+// Key returns the exact key by which the broker orders msg, or "" if msg is unordered. To store or
+// compare an event's key, use [EventKey] instead.
 func Key(msg *message.Message) string { return msg.Metadata[event.MetaPartitionKey] }

@@ -1,11 +1,12 @@
 package transport
 
-// Namer may be implemented by a [Transport] and by [Settings] if topics or groups have other names on
-// the broker, for example with a prefix. AsyncAPI documents use these names.
+// Namer is an optional interface for a [Transport] and its [Settings] whose topics or groups have
+// different names on the broker, for example because of a prefix. AsyncAPI documents use these
+// names.
 type Namer interface {
-	// Names returns the names on the broker. Both maps have topics as keys, and "*" for all other
-	// topics. In a value, "*" stands for the program's name of the topic or of the group:
-	// {"*": "staging-*"}. A name without an entry is unchanged. To name a single group, a key of
-	// groups may end with a slash and that group: {"*/billing": "Billing"}. Names must not ask the broker.
+	// Names returns the names on the broker, without contacting it. Both maps are keyed by topic,
+	// with "*" for all other topics. In a value, "*" stands for the program's name for the topic or
+	// group, as in {"*": "staging-*"}. A name without an entry is unchanged. To rename a single
+	// group, append a slash and the group to the map key, as in {"*/billing": "Billing"}.
 	Names() (topics, groups map[string]string)
 }

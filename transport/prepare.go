@@ -2,7 +2,7 @@ package transport
 
 import "context"
 
-// Preparer may be implemented by a [Transport] whose groups receive only the messages that are published
+// Preparer is an optional interface for a [Transport] whose groups receive only the messages that are published
 // after their creation. Events wait in an outbox until their topic has a group, so if a service created
 // its groups one by one, only the first would receive them all.
 type Preparer interface {
@@ -10,7 +10,7 @@ type Preparer interface {
 	// allow creating them. A bus that has several groups on a topic calls it before Subscribe and
 	// BeginWithNew, and again after an error. Several processes may call it at once.
 	//
-	// It must not move a position that exists, and must return when ctx ends. The error matches
+	// It must not move a position that exists, and must return when ctx is canceled. The error matches
 	// [ErrUnreachable] as that of Subscribe does.
 	Prepare(ctx context.Context, topic string, groups []string) error
 }

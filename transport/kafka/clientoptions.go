@@ -13,11 +13,11 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// ClientSettings are the options of franz-go that a file can set.
+// ClientSettings contains the franz-go options that are available in the config file.
 type ClientSettings struct {
-	Rack           string        `config:"rack" doc:"The zone of this process. Consumers read from a replica in this zone if the brokers allow it. Default: they read from the leader."`
-	IdleTimeout    time.Duration `config:"idle_timeout" min:"1s" max:"15m" doc:"Idle connections are closed after about this time. Default: that of franz-go."`
-	ProduceTimeout time.Duration `config:"produce_timeout" min:"100ms" max:"1h" doc:"How long a broker may take for one request that publishes. Default: that of franz-go."`
+	Rack           string        `config:"rack" doc:"Availability zone of this process. Consumers fetch from a replica in this zone if the brokers allow it. Default: they fetch from the leader."`
+	IdleTimeout    time.Duration `config:"idle_timeout" min:"1s" max:"15m" doc:"Idle connections are closed after about this time. Default: the franz-go default."`
+	ProduceTimeout time.Duration `config:"produce_timeout" min:"100ms" max:"1h" doc:"Timeout for a single produce request on the broker. Default: the franz-go default."`
 }
 
 var codecs = map[string]kgo.CompressionCodec{

@@ -20,9 +20,9 @@ var (
 	_ transport.Planner = (*Settings)(nil)
 )
 
-// CreateMissing creates the topics of needs and RequiredTopics. If Create is nil, they get the
-// broker's defaults. Groups need no creation, because a new group starts at the earliest record. See
-// [transport.Creator].
+// CreateMissing creates the topics in needs and RequiredTopics, with the broker's defaults if
+// Create is nil. Groups do not need to be created, because a new group starts at the earliest
+// record. See [transport.Creator].
 func (s *Settings) CreateMissing(ctx context.Context, needs transport.Needs) error {
 	var changed, found together.Texts
 	defer found.Report(needs.Found)

@@ -16,9 +16,10 @@ import (
 
 var _ transport.Examiner = (*Settings)(nil)
 
-// Examine checks that the topics and groups of needs exist, that this user may use them, and that
-// the topics accept the largest message and fit the partitioner. A missing topic that the transport would
-// create is not an error. It warns of each setting of a topic that can drop events. See [transport.Examiner].
+// Examine checks that the topics and groups in needs exist, that this user may access them, and
+// that the topics accept the largest message and match the partitioner. It warns about topic
+// settings that can drop events. A missing topic is not an error if the transport would create it.
+// See [transport.Examiner].
 func (s *Settings) Examine(ctx context.Context, needs transport.Needs) error {
 	settings := *s
 	settings.Create, settings.RequiredTopics = nil, nil

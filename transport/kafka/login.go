@@ -16,16 +16,16 @@ import (
 	"github.com/seambus/seambus/transport/internal/brokers"
 )
 
-// SASLSettings configure SASL authentication.
+// SASLSettings configures SASL authentication.
 type SASLSettings struct {
 	Mechanism  string            `config:"mechanism" enum:"plain|scram256|scram512|oauthbearer|msk_iam" doc:"SASL mechanism."`
-	User       string            `config:"user,user" doc:"The user's name. With token_url, the client's id."`
-	Password   transport.Secret  `config:"password,password" doc:"The password. With token_url, the client's secret."`
+	User       string            `config:"user,user" doc:"Username, or the client ID if token_url is set."`
+	Password   transport.Secret  `config:"password,password" doc:"Password, or the client secret if token_url is set."`
 	Token      transport.Secret  `config:"token" doc:"For oauthbearer: the token, usually in a file that another program renews."`
-	TokenURL   string            `config:"token_url" doc:"For oauthbearer: the OAuth 2 endpoint that gives tokens for client credentials."`
+	TokenURL   string            `config:"token_url" doc:"For oauthbearer: the OAuth 2 token endpoint for the client credentials flow."`
 	Scopes     []string          `config:"scopes" doc:"Scopes to request from token_url. Default: none."`
 	Extensions map[string]string `config:"extensions" doc:"For oauthbearer: SASL extensions, for example logicalCluster. Default: none."`
-	Region     string            `config:"region" doc:"For msk_iam: the AWS region. Default: the AWS SDK takes it from the environment or the shared configuration."`
+	Region     string            `config:"region" doc:"For msk_iam: the AWS region. Default: the region from the AWS SDK's environment variables or shared configuration."`
 }
 
 // checkLogin returns an error for each SASL setting that the mechanism lacks or does not use.

@@ -13,7 +13,8 @@ var (
 // Names returns the names of topics and groups on the cluster. See [transport.Namer].
 func (t *kafkaTransport) Names() (topics, groups map[string]string) { return t.cfg.Names() }
 
-// Names returns the same as Names and needs no transport.
+// Names returns the names of topics and groups on the cluster, without connecting; see
+// [transport.Namer].
 func (s *Settings) Names() (topics, groups map[string]string) {
 	if s.Prefix == "" && len(s.Topics) == 0 && len(s.Groups) == 0 {
 		return nil, nil

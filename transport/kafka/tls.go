@@ -10,7 +10,8 @@ import (
 	"github.com/seambus/seambus/internal/login/tlsfiles"
 )
 
-// TLSSettings configure a TLS connection. The files are read again for each new connection.
+// TLSSettings configures TLS. The files are reread for each new connection, so certificates can be
+// rotated without a restart.
 type TLSSettings struct {
 	CA         string `config:"ca" doc:"PEM file of the certificate authorities to trust. Default: the system's."`
 	Cert       string `config:"cert" doc:"PEM file of this client's certificate."`

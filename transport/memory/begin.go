@@ -11,8 +11,8 @@ import (
 
 var _ transport.Beginner = (*Transport)(nil)
 
-// BeginWithNew creates a missing group without the messages that the topic has kept. These stay for
-// the first group that begins with the oldest message. See [transport.Beginner].
+// BeginWithNew creates a missing group that skips the topic's retained messages. They remain
+// available to the first group that starts at the oldest message. See [transport.Beginner].
 func (t *Transport) BeginWithNew(_ context.Context, topic, name string) (time.Time, error) {
 	tp, err := t.topic(topic)
 	if err != nil {

@@ -7,16 +7,17 @@ import (
 	"github.com/seambus/seambus/transport"
 )
 
-// Settings are the configuration of a broker in this process. See [transport.Settings].
+// Settings configures the in-process broker. See [transport.Settings].
 type Settings struct {
-	Strict      string         `config:"strict" enum:"sqs|kafka" doc:"Behave like this broker, as far as one process can. Default: messages have no size limit, and a running handler never loses its message to another member."`
+	Strict      string         `config:"strict" enum:"sqs|kafka" doc:"Emulate this broker, as far as a single process can. Default: messages have no size limit, and a running handler never loses its message to another member."`
 	Partitions  int            `config:"partitions" min:"1" max:"10000" doc:"Partitions of each topic. Only with strict: kafka."`
-	Lease       time.Duration  `config:"lease" min:"1ms" doc:"How long messages of a crashed member wait before another member gets them."`
-	DedupWindow *time.Duration `config:"dedup_window" min:"0s" doc:"A message is dropped if another one with the same id was published within this time before it. Default: 5m with strict: sqs; otherwise no message is dropped."`
-	Buffer      int            `config:"buffer" min:"1" doc:"Maximum number of messages that wait for a group. When this number is reached, publishers wait."`
+	Lease       time.Duration  `config:"lease" min:"1ms" doc:"How long a crashed member's messages wait before they are redelivered to another member."`
+	DedupWindow *time.Duration `config:"dedup_window" min:"0s" doc:"Drop a message if one with the same ID was published within this window. Default: 5m with strict: sqs; otherwise no message is dropped."`
+	Buffer      int            `config:"buffer" min:"1" doc:"Maximum number of messages waiting for a group. At this limit, publishers block."`
 }
 
-// Driver adds this transport to package config: the URL memory:// and the block memory.
+// Driver enables this transport in the config file, either as the URL memory:// or as a memory
+// block.
 func Driver() transport.Settings {
 	return &Settings{Partitions: defaultPartitions, Lease: defaultLease, Buffer: defaultBuffer}
 }

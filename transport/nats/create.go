@@ -16,8 +16,8 @@ var (
 	_ transport.Planner = (*Settings)(nil)
 )
 
-// CreateMissing creates the streams of needs, and the buckets of its groups. If Create is nil, they
-// get the defaults of [StreamSettings]. It stores no position, because a new group begins with the
+// CreateMissing creates the streams in needs and the buckets for its groups, with the defaults of
+// [StreamSettings] if Create is nil. It stores no position, because a new group starts at the
 // oldest message. See [transport.Creator].
 func (s *Settings) CreateMissing(ctx context.Context, needs transport.Needs) error {
 	settings := *s

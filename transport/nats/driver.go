@@ -14,34 +14,35 @@ import (
 	"github.com/seambus/seambus/transport"
 )
 
-// Settings are the configuration of NATS JetStream. See [transport.Settings]. Begin with [Defaults].
+// Settings configures the NATS JetStream transport; see [transport.Settings]. Start from
+// [Defaults].
 type Settings struct {
 	Servers         []string         `config:"servers,host,required" doc:"Addresses of one or more servers, host:port each."`
 	User            string           `config:"user,user" doc:"Log in as this user, with password."`
 	Password        transport.Secret `config:"password,password" doc:"The user's password."`
 	Token           transport.Secret `config:"token" doc:"Log in with this token."`
-	Credentials     string           `config:"credentials" doc:"Log in with this .creds file, which has a user's JWT and NKey seed."`
+	Credentials     string           `config:"credentials" doc:"Log in with this .creds file, which contains a user's JWT and NKey seed."`
 	TLS             *TLSSettings     `config:"tls" off:"NoTLS" doc:"Require TLS. true trusts the system's certificate authorities. false uses TLS only if the server requires it, and otherwise sends a password or token in clear text. Default: true with a password or token, otherwise false."`
-	Create          *StreamSettings  `config:"create" doc:"Create missing streams and the bucket of the groups. Default: a missing one is an error."`
-	Prefix          string           `config:"prefix" doc:"Prefix of topic names on the server, for example staging-. Several environments can then share one account."`
-	Lease           time.Duration    `config:"lease" min:"1s" max:"1h" doc:"How long the partitions of a killed member wait for another one. Also limits the time to finish handlers when a partition moves."`
-	MaxMessageBytes int              `config:"max_message_bytes,size" min:"1000B" max:"64MiB" doc:"Largest message, payload and headers together. At most the server's max_payload."`
-	MaxWaiting      int              `config:"max_waiting" min:"1" doc:"Maximum number of unfinished messages of a partition in this process. At this number, or at 8 MiB, the process stops reading the partition until some are finished. If this key is not set, read_ahead may stop it earlier."`
+	Create          *StreamSettings  `config:"create" doc:"Create missing streams and the key-value bucket for groups. Default: a missing one is an error."`
+	Prefix          string           `config:"prefix" doc:"Prefix for topic names on the server, for example staging-, so that several environments can share one account."`
+	Lease           time.Duration    `config:"lease" min:"1s" max:"1h" doc:"How long a crashed member's partitions wait before they are reassigned. It also limits how long handlers may take to finish when a partition moves."`
+	MaxMessageBytes int              `config:"max_message_bytes,size" min:"1000B" max:"64MiB" doc:"Maximum message size, including payload and headers. It must not exceed the server's max_payload."`
+	MaxWaiting      int              `config:"max_waiting" min:"1" doc:"Maximum number of unfinished messages per partition in this process. At this limit, or at 8 MiB, the partition is paused until some are finished. If it is not set, read_ahead may pause the partition earlier."`
 
 	// CloudEventsPrefix is "ce_" or "ce-". Empty means "ce_".
 	CloudEventsPrefix string `config:"cloudevents_prefix" enum:"ce_|ce-" doc:"Prefix of the CloudEvents headers in published messages. Set ce- for consumers that use the CloudEvents NATS binding, after all Seambus consumers of these topics have been upgraded to a version with this setting. Both prefixes are always read."`
 
-	// NoTLS allows a password or token without TLS. A file sets it with tls: false.
+	// NoTLS allows sending a password or token without TLS. In the config file, use tls: false.
 	NoTLS bool
 	// ClientOptions are applied after the options that the other settings imply.
 	ClientOptions []natsgo.Option
 }
 
-// StreamSettings describe streams that the transport creates.
+// StreamSettings configures the streams that the transport creates.
 type StreamSettings struct {
-	Partitions int           `config:"partitions" min:"0" max:"64" doc:"Partitions of a new stream, which limit the busy members of a group. They cannot be changed later. 0 means 16."`
+	Partitions int           `config:"partitions" min:"0" max:"64" doc:"Partitions of a new stream, which limit the number of active members per group. This cannot be changed later. 0 means 16."`
 	Replicas   int           `config:"replicas" min:"0" max:"5" doc:"Replicas of a new stream or bucket. 0 means 3 in a cluster, otherwise 1."`
-	Retention  time.Duration `config:"retention" min:"0s" doc:"How long a new stream keeps messages, handled or not. 0 means 7d."`
+	Retention  time.Duration `config:"retention" min:"0s" doc:"How long a new stream retains messages, whether or not they were handled. 0 means 7d."`
 }
 
 const (
@@ -50,7 +51,8 @@ const (
 	maxPartitions     = 64
 )
 
-// Driver adds NATS to package config: URLs of the form nats://host:port,host:port, and the block nats.
+// Driver enables NATS in the config file, either as a nats://host:port,host:port URL or as a nats
+// block. Pass it to config.WithDrivers.
 func Driver() transport.Settings { return Defaults() }
 
 // Defaults returns the default settings for these servers.
@@ -69,7 +71,7 @@ func (s *Settings) Capabilities() transport.Capabilities {
 	}
 }
 
-// Locate returns the stream of a topic and the entry of a group.
+// Locate returns the topic's stream and the group's entry in the key-value bucket.
 func (s *Settings) Locate(topic, group string) string {
 	return fmt.Sprintf("stream %s, key %s in bucket %s", s.streamName(topic), s.groupKey(topic, group), bucketName)
 }
@@ -79,7 +81,7 @@ func (s *Settings) Names() (topics, groups map[string]string) {
 	return map[string]string{"*": "seambus." + token(s.Prefix) + "*.>"}, nil
 }
 
-// Check returns all problems of the settings.
+// Check validates the settings without connecting, and reports all problems together.
 func (s *Settings) Check() error {
 	var errs []error
 	check := func(ok bool, key, problem, remedy string) {
@@ -108,8 +110,8 @@ func (s *Settings) Check() error {
 	return errors.Join(errs...)
 }
 
-// Open connects, and returns a *transport. It returns an error if a topic that needs publishes to
-// has no usable stream. needs may be zero.
+// Open connects to the servers. It returns an error if a topic that the program publishes to has no
+// usable stream. needs may be the zero value.
 func (s *Settings) Open(ctx context.Context, needs transport.Needs) (transport.Transport, error) {
 	t, err := s.connect(ctx, needs)
 	if err != nil {

@@ -11,8 +11,8 @@ import (
 	"github.com/seambus/seambus/transport"
 )
 
-// Examine checks the login, the streams, the buckets and the limits of the account; see
-// [transport.Examiner]. NATS cannot be asked for permission to publish.
+// Examine checks the credentials, streams, buckets and account limits; see [transport.Examiner]. It
+// cannot check publish permissions, because NATS does not expose them.
 func (s *Settings) Examine(ctx context.Context, needs transport.Needs) error {
 	t, err := s.connect(ctx, needs)
 	if err != nil {

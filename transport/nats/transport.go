@@ -1,54 +1,63 @@
 // Package nats is the transport for NATS JetStream. It uses only the public API of Seambus.
 //
-// A topic is a stream with one subject for each partition. JetStream's own acknowledgements let
-// messages of a key overtake each other when a group has several members, so they are not used.
-// Instead each group has an entry in a key-value bucket, with its members and with the owner and
-// position of each partition (group.go, entry.go). Members change it with compare-and-set
-// (member.go). A member that loses to others posts its change, and they write it (note.go,
-// turn.go). Members also notice a stream that has lost its end (rewind.go). The owner reads a partition
-// from its position (cursor.go, consumer.go) and tracks what is finished (lease.go, idle.go). Lag
-// and waiting messages are read without joining (inspect.go, scan.go), and so are new ones
-// (follow.go). Requests are repeated while a cluster lacks a node or a leader (ask.go).
+// A topic is a stream with one subject per partition, and keys are partitioned as on Kafka. The
+// transport does not use JetStream's acknowledgments, because they can reorder messages with the
+// same key when a group has several members. Instead, each group has an entry in a key-value bucket
+// that records its members and each partition's owner and position.
 //
-// Keys go to the same partitions as on Kafka. Metadata travels in headers; what NATS would change
-// or obey is URL-encoded in the header Seambus-Escaped. CloudEvents attributes are read with the
-// prefix ce_ and with the prefix ce- of the CloudEvents NATS binding. They are written with ce_,
-// unless cloudevents_prefix selects the binding (binding.go).
+// # Wire format
 //
-// While the storage is full, positions are kept in a bucket in memory. When they return to the
-// disk, two members can own a partition for a moment. This gives duplicates but no loss, and so
-// can a restart of the full server.
+// Metadata is stored in headers. Entries that NATS would modify or interpret are URL-encoded in the
+// Seambus-Escaped header. CloudEvents attributes are read with both the ce_ prefix and the ce-
+// prefix of the CloudEvents NATS binding. They are written with ce_, unless cloudevents_prefix
+// selects the binding.
 //
-// # What the server needs
+// # Server requirements
 //
-// A stream has file storage, the retention policy limits, and one subject for each partition:
-// seambus.orders.0 to seambus.orders.15. If the prefix or a topic's name contains a dot, the names
-// of the stream and its subjects have = in its place. The bucket seambus_groups must have no TTL.
-// Plan for these limits of the account:
+// A stream needs file storage, the limits retention policy, and one subject per partition, such as
+// seambus.orders.0 to seambus.orders.15. A dot in the prefix or the topic name is replaced by = in
+// stream and subject names. The seambus_groups bucket must not have a TTL. Plan for these account
+// limits:
 //
-//   - max_consumers: each stream needs (2 × partitions × groups) + 1. The factor is 2 because the
-//     consumers of a killed process still count for a minute. `seambus status` and `seambus verify`
-//     need the additional one. Each running `seambus tail` needs one more.
-//   - max_streams: one for each topic, and one for each of the buckets seambus_groups and
-//     seambus_overflow.
-//   - Storage for all messages within the retention, and some memory for the bucket that is used
-//     when the storage is full.
-//   - If the account has max_bytes_required, create the streams and the buckets seambus_groups and
-//     seambus_overflow yourself.
+//   - max_consumers: each stream needs (2 × partitions × groups) + 1. The factor is 2 because a
+//     killed process's consumers still count for a minute, and the extra one is for `seambus
+//     status` and `seambus verify`. Each running `seambus tail` needs one more.
+//   - max_streams: one per topic, plus one each for the seambus_groups and seambus_overflow
+//     buckets.
+//   - Storage for all messages within the retention period, and some memory for the overflow
+//     bucket.
+//   - If the account has max_bytes_required, create the streams and both buckets yourself.
 //
-// A message that is larger than the max_payload of a leaf node's hub closes the link to the hub for
-// all clients of the leaf node.
+// On a leaf node, a message larger than the hub's max_payload closes the hub connection for all of
+// the node's clients.
 //
-// You can create the bucket for a full storage with "nats kv add seambus_overflow --storage memory
-// --replicas 3". A service with the setting create makes it when it is needed.
+// # Full storage
+//
+// While the server's storage is full, positions are kept in the in-memory bucket seambus_overflow.
+// A service with the create setting creates it on demand; otherwise, create it in advance:
+//
+//	nats kv add seambus_overflow --storage memory --replicas 3
+//
+// When the positions move back to disk, two members can briefly own the same partition. This can
+// cause duplicates but no loss, as can restarting the server while it is full.
 //
 // # Limits
 //
-//   - A stream has at most 64 partitions. The headers of a message may have 64 KiB together.
-//   - If the retention or a purge removes messages that a group has not read, the group reports a
-//     loss. If single messages or one subject are deleted, only `seambus verify` notices it.
-//   - After a power cut a stream may lack its latest messages. The group reports a loss, and starts
-//     again at the oldest message.
+//   - A stream has at most 64 partitions, and a message at most 64 KiB of headers.
+//   - If retention or a purge removes messages that a group has not read, the group reports a loss.
+//     Only `seambus verify` detects the deletion of individual messages or of one subject.
+//   - A power failure can lose a stream's latest messages. The group then reports a loss and
+//     restarts at the oldest message.
+//
+// # Implementation
+//
+// Members update their group's entry (group.go, entry.go) with compare-and-set (member.go). A
+// member that keeps losing the race posts its change for the others to write (note.go, turn.go).
+// Members also detect a stream that has lost its latest messages (rewind.go). A partition's owner
+// reads from the stored position (cursor.go, consumer.go) and tracks finished messages (lease.go,
+// idle.go). Lag, waiting messages (inspect.go, scan.go) and new messages (follow.go) are read
+// without joining the group. Requests are retried while the cluster is missing a node or a leader
+// (ask.go). binding.go translates CloudEvents headers.
 package nats
 
 import (

@@ -9,26 +9,26 @@ import (
 	"github.com/seambus/seambus/transport"
 )
 
-// NewDriver returns a driver for config.WithDrivers and cli.Main. With the scheme "redis", a
-// configuration can then have either of these lines:
+// NewDriver makes a Watermill Pub/Sub available in the config file. Pass the result to
+// config.WithDrivers and cli.Main. scheme must be lowercase. For example, the scheme "redis"
+// enables both of these forms:
 //
 //	transport: redis://app:${env:PASSWORD}@host:6379/0
 //	transport: {redis: {url: "${env:URL}"}} # this URL may have any scheme
 //
-// Write scheme in lower case. open gets the URL with its references resolved, and returns the
-// Pub/Sub; see [New]. By default its Name is scheme, and its Logger is that of the configuration.
-// Commands that only read also call open, so it should create nothing on the broker. It must not
-// keep ctx. An error of open ends the start, so a service starts without its broker only if open
-// does not connect.
+// open receives the URL with its references resolved, and returns the Pub/Sub; see [New]. Name
+// defaults to scheme, and Logger to the configuration's logger. Read-only commands also call open,
+// so it should not create anything on the broker. It must not retain ctx. An error from open fails
+// startup, so a service can start during a broker outage only if open does not connect.
 //
-// The driver hides the URL and its secrets in the errors of open, and in the errors and panics of
-// the publisher and the subscribers. examples/redis/README.md shows all steps.
+// The driver redacts the URL and its secrets in errors from open, and in errors and panics from the
+// publisher and the subscribers. See examples/redis/README.md for a complete example.
 func NewDriver(scheme string, open func(ctx context.Context, url string) (Config, error)) transport.Driver {
 	return func() transport.Settings { return &settings{scheme: scheme, open: open} }
 }
 
 type settings struct {
-	URL transport.Secret `config:"url,url,required" doc:"The URL of the Pub/Sub. Write its secrets as references."`
+	URL transport.Secret `config:"url,url,required" doc:"URL of the Pub/Sub. Use references for any secrets in it."`
 
 	scheme string
 	open   func(context.Context, string) (Config, error)

@@ -1,15 +1,15 @@
-// Package pubsub makes any Watermill Pub/Sub a transport. The packages watermillkafka, watermillsqs
-// and watermillsql build on it, and can be named in a configuration file.
+// Package pubsub adapts any Watermill Pub/Sub to a Seambus transport. Packages watermillkafka,
+// watermillsqs and watermillsql build on it, and can be used from the config file.
 //
-// A handler gets a copy of the Pub/Sub's message. The transport acknowledges the original only after
-// the copy. A message that must be tried again stays unacknowledged and waits in this process, so
-// delays work on every Pub/Sub. If the original's context ends, the handler's context ends with
-// [transport.ErrLeaseLost]. A shutdown closes the Pub/Sub's subscriber after the handlers have
-// finished.
+// A handler receives a copy of the Pub/Sub's message, and the original is acknowledged only after
+// the copy is. A message that must be retried stays unacknowledged and waits in this process, so
+// retry delays work on every Pub/Sub. If the original's context is canceled, the handler's context
+// is canceled with [transport.ErrLeaseLost]. On shutdown, the Pub/Sub's subscriber is closed after
+// the handlers have finished.
 //
-// Many Pub/Subs give a subscriber the next message only after an ack. Set MaxSubscribers in [Config]
-// to handle several at the same time. A bus moves an event that keeps failing into its inbox; without
-// an inbox, other keys may wait for that event.
+// Many Pub/Subs deliver a subscriber's next message only after an ack. Set [Config.MaxSubscribers]
+// to handle several messages concurrently. A bus moves an event that keeps failing into its inbox;
+// without an inbox, that event may block other keys.
 package pubsub
 
 import (
@@ -33,37 +33,41 @@ import (
 
 // Config describes a Pub/Sub.
 //
-// A timeout or a failed connection in Publish or Subscribe is an outage: a relay pauses, and a
-// service with an outbox starts all the same. To mark another error that passes by itself, wrap
-// [transport.ErrUnreachable] into it. Any other error of the first Subscribe ends the start.
+// A timeout or connection failure in Publish or Subscribe is treated as an outage: a relay pauses,
+// and a service with an outbox still starts. To mark another error as transient, make it wrap
+// [transport.ErrUnreachable]. Any other error from the first Subscribe fails startup.
 type Config struct {
 	// Publisher is required. It must be safe for concurrent use, and must return nil only if the
-	// broker has accepted the messages. An outbox tries again after each error, unless
-	// [transport.Permanent] is true for it. The transport's Close closes Publisher.
+	// broker has accepted the messages. An outbox retries every error that is not
+	// [transport.Permanent]. Closing the transport closes Publisher.
 	Publisher message.Publisher
 	// Subscriber returns a new subscriber that is a member of group. The transport subscribes it to
-	// one topic, and closes it afterwards unless it is also the Publisher. If the subscriber keeps
-	// logging errors to log, the transport reports a stall. Default: the transport only publishes.
+	// one topic, and closes it afterward unless it is also the Publisher. If the subscriber keeps
+	// logging errors to log, the transport reports a stall. If Subscriber is nil, the transport only
+	// publishes.
 	Subscriber func(group string, log watermill.LoggerAdapter) (message.Subscriber, error)
-	// MaxSubscribers limits the subscribers of one subscription, which otherwise has as many as its
-	// concurrency. Raise it if a subscriber gets one message at a time, as on Redis Streams and AMQP.
-	// The subscribers of a group must share its messages, and the function Subscriber must be safe for
-	// concurrent use. Unless Ordered is true, events of a key then overtake each other also in a
-	// single process. With InProcess, more than one is an error. Default: 1.
+	// MaxSubscribers limits the number of subscribers per subscription, which is also capped by the
+	// subscription's concurrency. The default is 1. Raise it if a subscriber receives one message at
+	// a time, as on Redis Streams and AMQP.
+	//
+	// With more than one, a group's subscribers must share its messages, and the Subscriber function
+	// must be safe for concurrent use. Unless Ordered is true, events with the same key are then
+	// reordered even within one process. With InProcess, more than one is an error.
 	MaxSubscribers int
 
-	// Ordered promises that no member of a group gets a message before the previous one with the
-	// same [transport.Key] was acknowledged. The transport cannot check this; package transporttest
-	// can. Default: no order, so a subscription runs only with bus.WithAnyOrder.
+	// Ordered declares that no member of a group receives a message before the previous one with the
+	// same [transport.Key] was acknowledged. The transport cannot verify this, but package
+	// transporttest can. If it is false, subscriptions require bus.WithAnyOrder.
 	Ordered bool
-	// Atomic says that Publisher stores all messages of a call in their order, or none. Default:
-	// each message has a call of its own.
+	// Atomic declares that Publisher stores either all messages of a call, in order, or none. If it
+	// is false, each message is published in a separate call.
 	Atomic bool
-	// InProcess says that messages are lost with this process. An outbox then marks a row as
-	// published only after all groups have acknowledged it. Default: true only for a GoChannel.
+	// InProcess declares that messages are lost when this process exits. An outbox then marks a row
+	// as published only after all groups have acknowledged it. It is implied for a GoChannel.
 	InProcess bool
-	// Unread names topics that need no group, like the key unread; "*" stands for all. It applies only
-	// with InProcess. Default: the rows of a topic without a group wait in the outbox.
+	// Unread lists topics that need no group, like the unread setting; "*" matches all topics. It
+	// applies only with InProcess. By default, the rows of a topic without a group wait in the
+	// outbox.
 	Unread []string
 	// Limits describes the largest message. Default: no limits.
 	Limits transport.Limits
@@ -71,7 +75,7 @@ type Config struct {
 	Topic func(topic string) string
 	// Name appears in logs and errors. Default: "watermill".
 	Name string
-	// Logger gets the errors of the subscribers. Default: nothing is logged.
+	// Logger receives the subscribers' errors. By default, nothing is logged.
 	Logger *slog.Logger
 }
 
@@ -91,15 +95,15 @@ var (
 	_ transport.InProcess = (*Transport)(nil)
 )
 
-// New returns a transport. It calls neither the publisher nor a subscriber.
+// New returns a transport for the Pub/Sub, without calling its publisher or creating a subscriber.
 //
-// If the Pub/Sub keeps the order of messages, set Ordered; otherwise the bus needs
-// bus.WithAnyOrder. Pass the same transport to outbox.New(db, t) and bus.New(t, bus.WithInbox(in)).
-// Start the relay only after <-b.Ready(), because a GoChannel gives a group no events from before its
-// subscription.
+// Set Ordered if the Pub/Sub preserves ordering; otherwise the bus requires bus.WithAnyOrder. Pass
+// the same transport to outbox.New(db, t) and bus.New(t, bus.WithInbox(in)). Start the relay only
+// after <-b.Ready(), because a GoChannel does not deliver events published before a group
+// subscribed.
 //
-// The transport counts deliveries only in the memory of each process, and does not report when the
-// broker loses messages. `seambus verify` may say "unknown" for events that wait on the broker.
+// Delivery counts are kept only in each process's memory, and message loss on the broker is not
+// detected. `seambus verify` may report "unknown" for events that are waiting on the broker.
 func New(cfg Config) (*Transport, error) {
 	cfg.Name = cmp.Or(cfg.Name, "watermill")
 	cfg.Logger = cmp.Or(cfg.Logger, slog.New(slog.DiscardHandler))
@@ -126,8 +130,8 @@ func New(cfg Config) (*Transport, error) {
 	return t, nil
 }
 
-// Publisher returns the publisher. If the context of a message ends, Publish returns at once, but
-// the Pub/Sub may still send the message.
+// Publisher returns the publisher. If a message's context is canceled, Publish returns immediately,
+// but the Pub/Sub may still send the message.
 func (t *Transport) Publisher() message.Publisher { return t.publisher }
 
 // Subscriber returns a new member of a group.
@@ -138,7 +142,7 @@ func (t *Transport) Subscriber(cfg transport.SubscriberConfig) (transport.Subscr
 	return t.engine.Subscriber(cfg)
 }
 
-// Capabilities returns what the [Config] promises. The longest delay is five minutes.
+// Capabilities returns what the [Config] declares. The maximum delay is five minutes.
 func (t *Transport) Capabilities() transport.Capabilities {
 	caps := wmdriver.Capabilities(t.cfg.Name, t.cfg.Limits)
 	caps.Durable, caps.Unordered, caps.PlainPubSub = !t.cfg.InProcess, !t.cfg.Ordered, true
@@ -157,7 +161,7 @@ func (t *Transport) Broker() any {
 // Incidents returns a stall for each subscription that has failed for 30 seconds.
 func (t *Transport) Incidents() []transport.Incident { return t.engine.Incidents() }
 
-// Close ends all subscriptions, and then closes the publisher. It waits for each at most 30 seconds.
+// Close closes all subscriptions and then the publisher, waiting at most 30 seconds for each.
 func (t *Transport) Close() (err error) {
 	t.closing.Do(func() {
 		t.engine.Close()

@@ -13,26 +13,27 @@ import (
 	"github.com/seambus/seambus/transport"
 )
 
-// Settings are the configuration of RabbitMQ. See [transport.Settings]. Begin with [Defaults].
+// Settings configures the RabbitMQ transport; see [transport.Settings]. Start from [Defaults].
 type Settings struct {
 	Servers         []string          `config:"servers,host,required" doc:"Addresses of one or more nodes of a cluster, host:port each."`
 	User            string            `config:"user,user" doc:"Log in as this user, with password. Default: the name in tls.cert, or else guest."`
 	Password        transport.Secret  `config:"password,password" doc:"The user's password."`
 	VHost           string            `config:"vhost,path" doc:"The virtual host. In a URL it is the path."`
-	TLS             *TLSSettings      `config:"tls" off:"NoTLS" doc:"Connect with TLS. true trusts the system's certificate authorities. A password needs this key; false sends it in clear text, as amqp:// does. Default: no TLS."`
-	Prefix          string            `config:"prefix" doc:"Prefix of the names of exchanges and queues, for example staging-. Several environments can then share one virtual host. It is not added to the names in topics and groups."`
-	Topics          map[string]string `config:"topics" doc:"Names of exchanges, by topic. An existing one must have the type fanout or topic. Default: the prefix and the topic."`
-	Groups          map[string]string `config:"groups" doc:"Names of queues, by topic/group, or by group if that reads only one topic. Default: the prefix and <topic>_<group>."`
+	TLS             *TLSSettings      `config:"tls" off:"NoTLS" doc:"Connect with TLS. true trusts the system's certificate authorities. A password requires this setting; false sends it in clear text, as amqp:// does. Default: no TLS."`
+	Prefix          string            `config:"prefix" doc:"Prefix for exchange and queue names, for example staging-, so that several environments can share one virtual host. It is not added to the names in topics and groups."`
+	Topics          map[string]string `config:"topics" doc:"Maps topics to exchange names. An existing exchange must have the type fanout or topic. Default: the prefix followed by the topic."`
+	Groups          map[string]string `config:"groups" doc:"Maps topic/group to queue names; the group alone is enough if it reads only one topic. Default: the prefix followed by <topic>_<group>."`
 	Create          bool              `config:"create" doc:"Create missing exchanges, queues and bindings. Default: a missing exchange or queue is an error."`
-	Management      string            `config:"management" doc:"URL of the management API, for example https://mq:15671. It is asked with the same user and tls. Default: the lag and the policies are unknown."`
-	Retention       time.Duration     `config:"retention" min:"0s" doc:"The message-ttl that a policy gives the queues, for example 14d. seambus check then accepts the policy, which deletes events that wait longer. Default: check refuses such a policy."`
-	MaxMessageBytes int               `config:"max_message_bytes,size" min:"1000B" max:"512MiB" doc:"Largest message, payload and headers together. At most the broker's max_message_size."`
+	Management      string            `config:"management" doc:"URL of the management API, for example https://mq:15671. Requests use the same user and tls settings. Default: the lag and the policies are unknown."`
+	Retention       time.Duration     `config:"retention" min:"0s" doc:"The message-ttl that a policy sets on the queues, for example 14d. seambus check then accepts that policy, although it deletes events that wait longer. Default: check rejects such a policy."`
+	MaxMessageBytes int               `config:"max_message_bytes,size" min:"1000B" max:"512MiB" doc:"Maximum message size, including payload and headers. It must not exceed the broker's max_message_size."`
 
-	// NoTLS allows a password without TLS. A file sets it with tls: false.
+	// NoTLS allows sending a password without TLS. In the config file, use tls: false.
 	NoTLS bool
 }
 
-// TLSSettings configure a TLS connection. The files are read again for each new connection.
+// TLSSettings configures TLS. The files are reread for each new connection, so certificates can be
+// rotated without a restart.
 type TLSSettings struct {
 	CA         string `config:"ca" doc:"PEM file of the certificate authorities to trust. Default: the system's."`
 	Cert       string `config:"cert" doc:"PEM file of this client's certificate."`
@@ -49,28 +50,29 @@ var _ interface {
 	transport.URLReader
 } = (*Settings)(nil)
 
-// Driver adds RabbitMQ to package config: URLs of the form rabbitmq://host:port,host:port, the
-// standard URLs amqp:// and amqps://, and the block rabbitmq.
+// Driver enables RabbitMQ in the config file, as a rabbitmq://host:port,host:port URL, a standard
+// amqp:// or amqps:// URL, or a rabbitmq block. Pass it to config.WithDrivers.
 //
-// amqp:// means tls: false, and has the default port 5672. amqps:// uses TLS and the port 5671.
-// The path is the virtual host, also in rabbitmq://. An empty path, / and /%2F all mean the virtual
-// host /. The keys topics and groups have no environment variables. Add them to the URL, as in
+// amqp:// implies tls: false and defaults to port 5672; amqps:// uses TLS and port 5671. In all
+// three schemes, the path is the virtual host. An empty path, / and /%2F all select the virtual
+// host /.
+//
+// The topics and groups settings have no environment variables, so add them to the URL, as in
 // ?topics.orders=Shop.Events&groups.orders/billing=Invoices. The prefix is not added to these
-// names. If a group reads only one topic, its key may be just billing.
+// names. If a group reads only one topic, you can shorten orders/billing to billing.
 //
-// The URL may have these parameters of AMQP:
+// The standard AMQP URL parameters are treated as follows:
 //
 //   - cacertfile, certfile, keyfile and server_name_indication set tls.ca, tls.cert, tls.key and
-//     tls.server_name. They need amqps://.
+//     tls.server_name. They require amqps://.
 //   - verify must be verify_peer.
 //   - auth_mechanism must be external with a certificate and no user, and otherwise plain.
-//   - heartbeat, connection_timeout, channel_max and frame_max are ignored. Seambus keeps its
-//     heartbeat of 10 seconds, tries the next server after 3 seconds, and accepts the broker's
-//     limits.
-//   - fail_if_no_peer_cert is refused, because it is a setting of the server.
+//   - heartbeat, connection_timeout, channel_max and frame_max are ignored. Seambus uses a
+//     10-second heartbeat, tries the next server after 3 seconds, and accepts the broker's limits.
+//   - fail_if_no_peer_cert is rejected, because it is a server-side setting.
 //
-// Files with secrets are read again for each connection. If you set neither user nor tls.cert, the
-// client logs in as guest. A process opens one connection for each subscription, one to publish,
+// Files that contain secrets are reread for each connection. If neither user nor tls.cert is set,
+// the client logs in as guest. A process opens one connection per subscription, one for publishing,
 // and one for other requests.
 func Driver() transport.Settings { return Defaults() }
 
@@ -93,7 +95,8 @@ func (s *Settings) Capabilities() transport.Capabilities {
 // Locate returns the queue of a group.
 func (s *Settings) Locate(topic, group string) string { return "queue " + s.queue(topic, group) }
 
-// Check returns all problems of the settings. It shows no address, because one may contain a password.
+// Check validates the settings without connecting, and reports all problems together. Its errors
+// omit addresses, which may contain a password.
 func (s *Settings) Check() error {
 	var errs []error
 	check := func(ok bool, key, problem, remedy string) {
@@ -154,8 +157,8 @@ func (s *Settings) CheckNeeds(needs transport.Needs) error {
 	return errors.Join(errs...)
 }
 
-// Open connects, and returns a *transport. It returns an error if a topic that needs publishes to
-// has no exchange, or if a topic for dead letters has no queue. needs may be zero.
+// Open connects to the broker. It returns an error if a topic that the program publishes to has no
+// exchange, or if a dead-letter topic has no queue. needs may be the zero value.
 func (s *Settings) Open(ctx context.Context, needs transport.Needs) (transport.Transport, error) {
 	t, err := s.connect(ctx, needs)
 	if err != nil {

@@ -16,8 +16,9 @@ import (
 	"github.com/seambus/seambus/transport"
 )
 
-// Examine checks the login, the exchanges and the queues; see [transport.Examiner]. It needs the setting
-// management for bindings, arguments and policies. RabbitMQ cannot be asked for the user's rights.
+// Examine checks the credentials, exchanges and queues; see [transport.Examiner]. Checking
+// bindings, arguments and policies requires the management setting. It cannot check the user's
+// permissions.
 func (s *Settings) Examine(ctx context.Context, needs transport.Needs) error {
 	t, err := s.connect(ctx, needs)
 	if err != nil {

@@ -194,8 +194,8 @@ func (s *Settings) CreateMissing(ctx context.Context, needs transport.Needs) err
 	return errors.Join(append(exchanges, err, t.Close())...)
 }
 
-// Plan returns the exchanges, queues and bindings that CreateMissing would create. It needs the setting
-// management for the binding of an existing queue. See [transport.Planner].
+// Plan returns the exchanges, queues and bindings that CreateMissing would create. Checking the
+// binding of an existing queue requires the management setting. See [transport.Planner].
 func (s *Settings) Plan(ctx context.Context, needs transport.Needs) (all []transport.Resource, _ error) {
 	t, err := s.connect(ctx, needs)
 	if err != nil {

@@ -1,94 +1,97 @@
-// Package rabbitmq is the transport for RabbitMQ 3.10 and newer. It uses only the public API of Seambus.
+// Package rabbitmq is the transport for RabbitMQ 3.10 and newer. It uses only the public API of
+// Seambus.
 //
-// A topic is a fanout exchange. A group is one quorum queue with a single active consumer: that
-// process handles keys in parallel, and the others wait. Messages have the format of
-// watermill-amqp. See docs/reference/rabbitmq.md.
+// A topic is a fanout exchange, and a group is a quorum queue with a single active consumer. The
+// active process handles different keys in parallel, while the others stand by. The message format
+// is compatible with watermill-amqp. See docs/reference/rabbitmq.md.
 //
 // # Existing exchanges and queues
 //
-// Seambus publishes without a routing key, so on a topic exchange only queues that are bound with #
-// get its events. An exchange that has neither the type fanout nor topic is refused, because no
-// binding gives a group all its messages. Bind a fanout exchange to it with the keys that you need,
-// and name that one.
+// Seambus publishes without a routing key, so on a topic exchange, only queues that are bound with
+// # receive its events. Exchange types other than fanout and topic are rejected, because no binding
+// would deliver all their messages to a group. To consume from such an exchange, bind a fanout
+// exchange to it with the routing keys that you need, and configure that one.
 //
-// Besides the required arguments, a queue may have arguments that neither drop nor reorder events:
-// those for a dead-letter exchange, for the place and number of replicas, for memory and for
-// consumer timeouts, a maximum length with x-overflow: reject-publish, and an accepted lifetime. A
-// service refuses other queues, but it can compare the arguments only if its RabbitMQ user has the
-// right configure on the queue. A service without create does not check the binding.
+// In addition to the required arguments, a queue may have any that neither drop nor reorder events:
+// a dead-letter exchange, replica placement and count, memory settings, consumer timeouts, a
+// maximum length with x-overflow: reject-publish, and an accepted TTL. A service rejects other
+// queues, but can compare the arguments only if its RabbitMQ user has the configure permission on
+// the queue. Without the create setting, it does not check the binding.
 //
-// A group without an inbox needs a queue for its dead letters. `seambus create` makes it only for
-// the groups under subscriptions. For a group that exists only in code, a service with create makes
-// the queue with the first letter. Without create and without the queue, the letter's key waits,
-// and the log says what to do.
+// A group without an inbox needs a queue for its dead letters. `seambus create` creates it only for
+// groups listed under subscriptions. For a group that is defined only in code, a service with the
+// create setting creates it at the first dead letter. Otherwise, the dead letter blocks its key,
+// and the log explains how to fix it.
 //
 // # Policies
 //
-// `seambus check` reads the policies and operator policies of the exchanges and queues that exist.
-// It fails if one of them sets one of these keys:
+// `seambus check` reads the policies and operator policies of existing exchanges and queues, and
+// fails if they set any of the following:
 //
-//   - delivery-limit: Restarts of a consumer delete waiting events.
+//   - delivery-limit: Consumer restarts delete waiting events.
 //   - max-length, max-length-bytes: A full queue deletes its oldest events. With overflow:
-//     reject-publish the command only warns. A full queue then rejects new events, and they wait in
-//     the outbox. The relay sends them again and again, and the topic's other queues accept them
-//     each time, so their groups get copies.
+//     reject-publish, this is only a warning, because a full queue then rejects new events and they
+//     wait in the outbox. However, the topic's other queues accept every retry by the relay, so
+//     their groups receive duplicates.
 //   - message-ttl, expires: Events that wait too long are deleted.
-//   - delayed-retry-type, federation-upstream, federation-upstream-set: Events of one key can
-//     overtake each other.
-//   - alternate-exchange: An event that no group gets counts as published.
+//   - delayed-retry-type, federation-upstream, federation-upstream-set: Events with the same key
+//     can be reordered.
+//   - alternate-exchange: An event that no group receives counts as published.
 //
-// With the setting retention, the check accepts a message-ttl of that length. It fails if the
-// lifetime is shorter, and warns if a queue has a longer one or none. It accepts an expires of at
-// least this length, except on a queue for dead letters. Such a queue has no consumer, so it would
-// expire with new letters too. The same rules hold for the arguments x-message-ttl and x-expires of
-// an existing queue. On RabbitMQ 4.3 the check warns if the policy lacks
-// consumer-disconnected-timeout. With the value 1000, the loss of a node stopped a group for 1.2
-// seconds on a build from source.
+// To accept a message-ttl, set retention to the same duration. The check then fails if the TTL is
+// shorter, and warns if it is longer or missing. It also accepts an expires of at least that
+// duration, except on a dead-letter queue, which has no consumer and would expire along with recent
+// dead letters. The same rules apply to the x-message-ttl and x-expires arguments of an existing
+// queue.
+//
+// On RabbitMQ 4.3, the check warns if no policy sets consumer-disconnected-timeout. With a value of
+// 1000, losing a node stopped a group for 1.2 seconds on a broker built from source.
 //
 // # Lag
 //
-// AMQP does not count prefetched messages, so the lag needs management. The API's count is up to 15
-// seconds old. Seambus adds what it can see at once: the messages that wait in the queue or in its
-// own process. So `seambus status` can show a lag of zero for up to 15 seconds after another
-// process has received an event. If the API has no recent count, for example in a queue's first
-// seconds, the lag is unknown. If the broker's statistics are off, Seambus reads the queue's totals
-// instead. RabbitMQ 3.10 has none for a single queue, so there the lag is unknown, and
-// `seambus check` tells you to enable the statistics.
+// Reporting the lag requires the management setting, because AMQP does not count prefetched
+// messages. The management API's count is up to 15 seconds old, so Seambus supplements it with the
+// messages waiting in the queue or in its own process. `seambus status` can therefore show a lag of
+// zero for up to 15 seconds after another process has received an event.
 //
-// RabbitMQ counts only the active process as a member, and does not show which events wait. As on
-// SQS, `seambus status` and `seambus verify` compare the outbox with the inbox instead.
+// The lag is unknown if the API has no recent count, for example just after a queue is created. If
+// the broker's statistics are disabled, Seambus reads the queue's totals instead. RabbitMQ 3.10 has
+// no totals for a single queue, so the lag is unknown there, and `seambus check` advises enabling
+// statistics.
+//
+// RabbitMQ counts only the active process as a member, and cannot list waiting events. As on SQS,
+// `seambus status` and `seambus verify` compare the outbox with the inbox instead.
 //
 // # Limits
 //
-//   - The active process holds up to 1,000 unfinished events of each subscription. You
-//     cannot change this limit: if the processes of a group had different limits, RabbitMQ could
-//     reorder events when one process takes over from another. If all 1,000 events wait behind
-//     failing events, other keys wait too, and /readyz says so after 30 seconds. An inbox takes
-//     failing events out of the way.
-//   - A publisher waits for the broker's confirm between two events of one key. So one key is
-//     limited by the broker's disk, and many keys are sent together.
-//   - Headers may have 127 KiB together. Metadata must not be named CC or BCC.
-//   - RabbitMQ up to 4.2 closes a consumer after the consumer timeout, for example during a pause.
-//     The events then come again in order.
-//   - According to the release notes of RabbitMQ 4.3, a timeout there takes back only some of a
-//     consumer's messages, which could change their order. So Seambus asks for a timeout of 24
+//   - The active process prefetches up to 1,000 unfinished events per subscription. This is not
+//     configurable, because RabbitMQ could reorder events during a takeover between processes with
+//     different limits. If all 1,000 are blocked by failing events, other keys wait too, and
+//     /readyz reports it after 30 seconds. An inbox avoids this by storing failing events.
+//   - A publisher waits for the broker's confirm between events with the same key, so the
+//     throughput of one key is limited by the broker's disk. Different keys are sent together.
+//   - Headers are limited to 127 KiB in total, and metadata must not be named CC or BCC.
+//   - RabbitMQ 4.2 and earlier closes a consumer after the consumer timeout, for example during a
+//     pause. Its events are then redelivered in order.
+//   - According to the RabbitMQ 4.3 release notes, a timeout in that version requeues only some of
+//     a consumer's messages, which could reorder them. Seambus therefore requests a timeout of 24
 //     days.
 //
 // # Files in reading order
 //
 //	driver.go      the settings
-//	connect.go     servers, login and TLS
-//	names.go       the names of exchanges and queues
+//	connect.go     servers, authentication and TLS
+//	names.go       exchange and queue names
 //	topology.go    exchanges and queues
 //	prepare.go     binding the queues of several groups atomically
-//	arguments.go   their arguments and types
+//	arguments.go   queue arguments and exchange types
 //	publisher.go   confirms, returns and alarms
 //	source.go      one member of a group
-//	spill.go       its payloads that exceed read_ahead
-//	wire.go        the format of messages
+//	spill.go       payloads that exceed read_ahead
+//	wire.go        the message format
 //	management.go  the lag, from the management API
-//	examine.go     what `seambus check` finds
-//	parallel.go    several exchanges or queues at the same time
+//	examine.go     the findings of `seambus check`
+//	parallel.go    concurrent requests for several exchanges or queues
 package rabbitmq
 
 import (

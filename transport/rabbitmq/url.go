@@ -25,8 +25,8 @@ var tuningParameters = []string{"heartbeat", "connection_timeout", "channel_max"
 // URLSchemes returns amqp and amqps. See [transport.URLReader].
 func (*Settings) URLSchemes() []string { return []string{"amqp", "amqps"} }
 
-// ReadURL returns the keys that an AMQP URI stands for. It ignores the tuning parameters, such as
-// heartbeat, and refuses other parameters that would have no effect. See [transport.URLReader].
+// ReadURL converts an AMQP URI to settings. It ignores tuning parameters such as heartbeat, and
+// rejects other parameters that would have no effect. See [transport.URLReader].
 func (*Settings) ReadURL(u *url.URL) (url.Values, error) {
 	keys := make(url.Values)
 	var servers []string

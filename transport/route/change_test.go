@@ -319,8 +319,8 @@ func (failing) Peek(context.Context, string, string, func(*message.Message)) err
 func TestUnknownDoesNotOpenTheGate(t *testing.T) {
 	testlevel.Long(t)
 	for reason, old := range map[string]func(*scene) transport.Transport{
-		"cannot report its backlog": func(s *scene) transport.Transport { return blind{stuck{s.a}} },
-		"not allowed": func(s *scene) transport.Transport { return failing{stuck{s.a}} },
+		"cannot report its backlog":    func(s *scene) transport.Transport { return blind{stuck{s.a}} },
+		"not allowed":                  func(s *scene) transport.Transport { return failing{stuck{s.a}} },
 		"only reports a message count": func(s *scene) transport.Transport { return counting{stuck{s.a}, s.a} },
 	} {
 		t.Run(reason, func(t *testing.T) {

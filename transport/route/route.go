@@ -1,6 +1,6 @@
-// Package route lets one bus use several brokers, with a choice for each topic, and moves a topic to
-// another broker while everything runs. Package config uses it for the keys transports and topics.
-// docs/operations/change-broker.md has the steps.
+// Package route lets one bus use a different broker for each topic, and moves a topic to another
+// broker without downtime. It implements the transports and topics settings of the config file. See
+// docs/operations/change-broker.md for the migration steps.
 package route
 
 import (
@@ -15,19 +15,20 @@ import (
 type Topic struct {
 	// Transport is the name of the topic's transport.
 	Transport string `config:"transport,required" doc:"Name of the topic's transport."`
-	// From is the name of the transport that the topic is leaving. Producers then publish to both, and
-	// groups read both. Each group needs an inbox.
-	From string `config:"from" doc:"Name of the transport that the topic is leaving. Producers then publish to both, and groups read both."`
+	// From is the name of the transport that the topic is migrating from. While it is set, producers
+	// publish to both transports and groups read from both, so each group needs an inbox to
+	// deduplicate the events.
+	From string `config:"from" doc:"Name of the transport that the topic is migrating from. While it is set, producers publish to both transports and groups read from both."`
 	// Force uses Transport even if events may be left on the topic's previous transport.
 	Force bool `config:"force" doc:"Use the transport even if events may be left on the topic's previous one. Groups then miss these events."`
 }
 
-// New returns a transport that passes each topic on to one of the named transports. A topic that is
-// not in topics uses the one named fallback. Its Close closes all of them.
+// New returns a transport that routes each topic to one of the named transports. Topics that are
+// not listed in topics use the transport named by fallback. Closing the result closes all of them.
 //
-// Give the result to bus.New and outbox.New without a wrapper: they then apply the limits of each
-// topic's own transport, and check the steps of a change. Outboxes and inboxes store the names, so a
-// broker must keep its name, and have the same one in all services.
+// Pass the result to bus.New and outbox.New without wrapping it, so that they can apply the limits
+// of each topic's transport and verify the steps of a migration. Outboxes and inboxes store the
+// transport names, so a broker's name must not change and must be the same in all services.
 func New(transports map[string]transport.Transport, fallback string, topics map[string]Topic) (transport.Transport, error) {
 	routes := make(map[string]broker.Route, len(topics))
 	for name, t := range topics {

@@ -15,8 +15,9 @@ var _ transport.Beginner = (*Transport)(nil)
 // skipToEnd raises the token, so that a later call leaves the position alone.
 const skipToEnd = `UPDATE seambus_log_positions SET position = CASE part %s ELSE position END, token = 1 WHERE topic = $1 AND grp = $2 AND token = 0`
 
-// BeginWithNew puts a group at the end of the topic, unless a member has ever taken one of its
-// partitions. So it also moves a group that `seambus create` has prepared. See [transport.Beginner].
+// BeginWithNew positions a group at the end of the topic, unless a member has ever acquired one of
+// its partitions. It therefore also moves a group that was only provisioned by `seambus create`.
+// See [transport.Beginner].
 func (t *Transport) BeginWithNew(ctx context.Context, topic, group string) (time.Time, error) {
 	var moved bool
 	_, err := t.topic(ctx, topic)

@@ -20,8 +20,9 @@ var (
 	_ transport.Planner = (*Settings)(nil)
 )
 
-// CreateMissing creates the topics and groups of needs. The log then keeps events for these groups.
-// It creates the tables only if Open does: on SQLite, and with Migrate. See [transport.Creator].
+// CreateMissing creates the topics and groups in needs, so that the log retains events for these
+// groups. Like Open, it creates the tables only on SQLite or if Migrate is set. See
+// [transport.Creator].
 func (s *Settings) CreateMissing(ctx context.Context, needs transport.Needs) error {
 	if needs.Database == nil {
 		return errNoDatabases

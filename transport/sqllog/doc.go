@@ -1,55 +1,55 @@
-// Package sqllog transports events through the tables of a database, without a broker. It works on
-// PostgreSQL, MariaDB, MySQL and SQLite. As in Kafka, a topic has partitions. All messages of a key
-// are in one partition, in their order, and the members of a group share the partitions.
+// Package sqllog is the sql transport, which stores events in database tables so that you do not
+// need a broker. It supports PostgreSQL, MariaDB, MySQL and SQLite. As in Kafka, a topic is divided
+// into partitions, messages with the same key are stored in order in one partition, and the members
+// of a group share the partitions.
 //
 // # Publishing
 //
-// A publisher locks the partitions that it writes to until its transaction has committed. So the
-// positions of a partition have no gaps and become visible in their order. A reader therefore
-// misses no message if it continues after the last position. Messages that wait at the same time
-// are written together.
+// A publisher locks the partitions that it writes to until its transaction commits. Positions in a
+// partition therefore have no gaps and become visible in order, so a reader that continues after
+// its last position never misses a message. Concurrent publishes are written in one batch.
 //
 // # Delivery
 //
-// Each member holds a lease. Partitions of a member whose lease has ended go to the others. Within
-// a partition, keys are handled in parallel, and the messages of one key in order. The transport
-// stores the position below which everything is handled, once a second for each partition. After a
-// crash the messages from this position on are delivered again. A new group starts at the oldest
-// message that is not ready to be deleted.
+// Each member holds a lease; when it expires, the member's partitions are reassigned. Within a
+// partition, different keys are handled in parallel and messages with the same key in order. Once
+// per second, the transport stores the position below which each partition is fully handled. After
+// a crash, messages are redelivered from that position. A new group starts at the oldest message
+// that is not yet eligible for deletion.
 //
-// Before a partition moves to another member, the old member stops delivering from it and waits for its
-// handlers, at most for revoke_grace. Then their contexts end with transport.ErrLeaseLost as their
-// cause, and later acks are ignored. A member that stops gives each partition away as soon as it has no
-// running handler.
+// Before a partition moves, its current owner stops delivering from it and waits up to revoke_grace
+// for running handlers. Their contexts are then canceled with [transport.ErrLeaseLost], and later
+// acks are ignored. On shutdown, a member releases each partition as soon as it has no running
+// handler.
 //
-// The transport keeps one database connection for all its members, so that they can renew their leases
-// while handlers use all others. If this connection breaks, the server may have lost commits, so the
-// members read again from the stored positions. First steps of bus.Call go on as long as the lease holds.
-// A renewal takes another connection if one is silent, so no single connection costs a lease.
+// # Notifications
 //
-// After a failover, neither an inbox nor a relay continues with what was read from the former server.
-// [Transport.Incidents] reports messages that the database has lost.
-//
-// # Wake-up
-//
-// Publishers wake the members of their own process directly. On PostgreSQL they wake other
-// processes by a NOTIFY that names the partitions, so only their owners read. The transport listens on
-// one connection of the pool, which it shares with relays and watchers; see Hints in
-// docs/reference/databases.md. While it does not listen, and on other databases, a process looks for new
-// messages every [WithPoll]. The number of messages in the log does not make this query slower.
+// Publishers wake the members in their own process directly. On PostgreSQL, they wake other
+// processes with a NOTIFY that lists the affected partitions, so that only their owners read. The
+// transport listens on one connection from the pool, which it shares with relays and watchers; see
+// Notifications in docs/reference/databases.md. On other databases, and whenever it is not
+// listening, it polls at the [WithPoll] interval. The cost of a poll does not depend on the size of
+// the log.
 //
 // # Retention
 //
-// Messages are deleted when all groups of the topic have handled them and [WithRetention] is over.
-// A group that no program runs any more therefore stops the deletion, until [RemoveGroup] removes it.
-// Topics without groups keep their messages.
+// A message is deleted once all groups of its topic have handled it and the [WithRetention] period
+// has elapsed. An abandoned group therefore blocks deletion until you remove it with `seambus log
+// remove`. Topics without groups keep their messages.
 //
-// # Connections and failovers
+// # Connections and failover
 //
-// Give the pool of the transport sql at least 6 connections, for any number of subscriptions. With
-// fewer, slow handlers can keep a subscription from renewing its lease, and it loses its
-// partitions. On PostgreSQL the transport does not work with fewer than 3.
+// Allow at least 6 connections in the transport's pool, regardless of the number of subscriptions.
+// With fewer, slow handlers can prevent a subscription from renewing its lease, so that it loses
+// its partitions. On PostgreSQL, the minimum is 3.
 //
-// If outbox, transport and inbox are on the same server, each event that survives a failover takes
-// effect once, and in order.
+// The transport reserves one connection for all its members, so that they can renew their leases
+// while handlers use the rest. If a connection hangs, the renewal uses another one. If the reserved
+// connection breaks, the server may have lost commits, so members resume from their stored
+// positions. The first step of a bus.Call keeps running as long as the lease is valid.
+//
+// After a failover, neither an inbox nor a relay continues with data that was read from the
+// previous server, and [Transport.Incidents] reports messages that the database has lost. If the
+// outbox, the transport and the inbox are on the same server, every event that survives the
+// failover is processed exactly once and in order.
 package sqllog

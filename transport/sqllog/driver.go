@@ -12,24 +12,24 @@ import (
 	"github.com/seambus/seambus/transport"
 )
 
-// Settings are the configuration of a log in a database. See [transport.Settings]. They correspond
-// to the options of [New].
+// Settings configures the sql transport; see [transport.Settings]. The fields correspond to the
+// options of [New].
 type Settings struct {
-	Database       string        `config:"database,host" doc:"Name of one of the databases. It is needed only if there are several."`
+	Database       string        `config:"database,host" doc:"Name of one of the configured databases. Required only if there are several."`
 	Prefix         string        `config:"prefix" doc:"Prefix of the table names."`
-	Migrate        bool          `config:"migrate" doc:"Create and migrate the tables at the start. Default: only on SQLite; for other databases run seambus migrate."`
-	Partitions     int           `config:"partitions" min:"1" max:"256" doc:"Partitions of new topics. This is also the largest number of processes of one group that receive events of a topic. Existing topics keep their number."`
-	Poll           time.Duration `config:"poll" min:"1ms" max:"1h" doc:"How often to look for messages of other processes. On PostgreSQL this is not needed, because the database notifies the process."`
-	Lease          time.Duration `config:"lease" min:"100ms" max:"1h" doc:"How long the partitions of a crashed process wait before another process gets them."`
-	CommitInterval time.Duration `config:"commit_interval" min:"1ms" max:"1h" doc:"How often the position in each partition is stored. After a crash, messages that were finished after the position was last stored are delivered again."`
-	RevokeGrace    time.Duration `config:"revoke_grace" min:"0s" max:"1h" doc:"How long handlers may take to finish before their partition goes to another process. If it is not set, first steps of bus.Call get drain_timeout."`
-	Retention      time.Duration `config:"retention" min:"0s" doc:"A message is deleted when all groups of its topic have handled it and it is older than this. A topic has the longest value of the services that subscribe to it."`
-	MaxWaiting     int           `config:"max_waiting" min:"1" doc:"Maximum number of unfinished messages of a partition in this process. At this number the process stops reading the partition until some are finished. If this key is not set, read_ahead may stop it earlier."`
-	MaxGap         int           `config:"max_gap" min:"1" doc:"How many messages beyond the oldest unfinished one the process may read in a partition. After a crash they may be delivered again."`
+	Migrate        bool          `config:"migrate" doc:"Create and migrate the tables at startup. Default: only on SQLite; for other databases, run seambus migrate."`
+	Partitions     int           `config:"partitions" min:"1" max:"256" doc:"Partitions of a new topic, which limit how many processes per group can receive its events. Existing topics are not changed."`
+	Poll           time.Duration `config:"poll" min:"1ms" max:"1h" doc:"How often to poll for messages from other processes. PostgreSQL normally uses notifications instead."`
+	Lease          time.Duration `config:"lease" min:"100ms" max:"1h" doc:"How long a crashed process's partitions wait before they are reassigned."`
+	CommitInterval time.Duration `config:"commit_interval" min:"1ms" max:"1h" doc:"How often each partition's position is stored. After a crash, messages finished since then are redelivered."`
+	RevokeGrace    time.Duration `config:"revoke_grace" min:"0s" max:"1h" doc:"How long handlers may take to finish before their partition moves to another process. If it is not set, the first step of a bus.Call may take up to drain_timeout."`
+	Retention      time.Duration `config:"retention" min:"0s" doc:"A message is deleted once it is older than this and all groups of its topic have handled it. A topic uses the longest retention of the services that subscribe to it."`
+	MaxWaiting     int           `config:"max_waiting" min:"1" doc:"Maximum number of unfinished messages per partition in this process. At this limit, the partition is paused until some are finished. If it is not set, read_ahead may pause the partition earlier."`
+	MaxGap         int           `config:"max_gap" min:"1" doc:"How many messages the process may read past a partition's oldest unfinished message. They may be redelivered after a crash."`
 }
 
-// Driver adds this transport to package config: URLs of the form sql://NAME, where NAME is one of
-// the configured databases, and the block sql.
+// Driver enables this transport in the config file, either as a sql://NAME URL, where NAME is one
+// of the configured databases, or as a sql block.
 func Driver() transport.Settings { return defaults() }
 
 func defaults() *Settings {

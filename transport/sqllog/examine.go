@@ -22,8 +22,9 @@ const connectionsLeast = 3
 const allTopics = `SELECT p.topic, count(*), (SELECT count(*) FROM seambus_log_groups g WHERE g.topic = p.topic)
 FROM seambus_log_partitions p GROUP BY p.topic ORDER BY p.topic`
 
-// Examine returns an error if the database has too few connections for the log. It warns of abandoned
-// groups. Package config examines the tables, the rights on them, and what else needs connections.
+// Examine returns an error if the database allows too few connections for the log, and warns about
+// abandoned groups. Package config checks the tables, their privileges, and other users of the
+// pool.
 func (s *Settings) Examine(ctx context.Context, needs transport.Needs) error {
 	if needs.Database == nil {
 		return errNoDatabases

@@ -42,8 +42,8 @@ func (t *Transport) Inspect(ctx context.Context, topic, group string) (state tra
 const groupRows = `SELECT (SELECT count(*) FROM seambus_log_groups WHERE topic = $1 AND grp = $2)
 + (SELECT count(*) FROM seambus_log_positions WHERE topic = $1 AND grp = $2)`
 
-// FindMissing names the group if the log does not know it; see [transport.Finder]. A topic can be
-// removed only after its groups.
+// FindMissing reports the group if it does not exist in the log; see [transport.Finder]. This also
+// covers the topic, which can be removed only after its groups.
 func (t *Transport) FindMissing(ctx context.Context, topic, group string) (string, error) {
 	what := fmt.Sprintf("group %q of topic %q", group, topic)
 	var n int

@@ -11,8 +11,8 @@ import (
 	"github.com/seambus/seambus/transport"
 )
 
-// Incidents returns the stalls of over 30 seconds, and the losses of the last hour that this process
-// has seen; see [transport.Reporter].
+// Incidents returns stalls of over 30 seconds, and the losses that this process has detected in the
+// last hour; see [transport.Reporter].
 func (t *Transport) Incidents() []transport.Incident { return t.board.Incidents() }
 
 // sighting is a message that this process has written or read. A failover loses the latest commits,

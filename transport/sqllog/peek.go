@@ -27,7 +27,7 @@ FROM seambus_log_partitions p WHERE p.topic = $1`
 ORDER BY position`
 )
 
-// Peek reads the messages from the group's stored positions on, without their payloads; see
+// Peek reads the messages after the group's stored positions, without their payloads; see
 // [transport.Peeker].
 func (t *Transport) Peek(ctx context.Context, topic, group string, see func(*message.Message)) error {
 	ranges, err := t.store.ranges(ctx, peekRanges, topic, group)

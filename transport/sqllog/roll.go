@@ -44,8 +44,8 @@ func (s *store) rollOf(ctx context.Context, topic, group string) (names roll, er
 	return names, err
 }
 
-// Members returns the names of a group's live members. A bus calls it before the first start of a group, to
-// see whether another service uses the group's name.
+// Members returns the names of a group's live members. A bus calls it at startup to detect a member
+// that uses another inbox.
 func (t *Transport) Members(ctx context.Context, topic, group string) ([]string, error) {
 	names, err := t.store.rollOf(ctx, topic, group)
 	if err != nil {

@@ -13,9 +13,10 @@ import (
 
 var _ transport.Beginner = (*Transport)(nil)
 
-// BeginWithNew checks or creates the group's queue and its subscription. The queue is the group's
-// position: it has the messages since it was subscribed, and BeginWithNew removes none. Without SNS it
-// returns an error, because the only queue of the topic has all messages. See [transport.Beginner].
+// BeginWithNew checks or creates the group's queue and its SNS subscription. The queue serves as
+// the group's position: it contains the messages published since it was subscribed, and none are
+// removed. Without SNS, BeginWithNew returns an error, because the topic's only queue contains all
+// messages. See [transport.Beginner].
 func (t *Transport) BeginWithNew(ctx context.Context, topic, group string) (time.Time, error) {
 	if !t.cfg.fansOut(topic) {
 		return time.Time{}, fmt.Errorf("sqs: topic %q does not go through SNS, so its queue also has the earlier messages: %w", topic, errors.ErrUnsupported)

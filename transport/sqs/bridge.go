@@ -30,39 +30,42 @@ const (
 	leastRefusedStep = time.Second
 )
 
-// Bridged contains the counts of a [Transport.Bridge].
+// Bridged contains the statistics of a [Transport.Bridge] run.
 type Bridged struct {
 	// Moved counts the messages that the topic has accepted. If a bridge stops between publishing a
 	// message and deleting it, the message is accepted and counted twice. Within five minutes it is
 	// still delivered only once.
 	Moved int64
-	// Refused counts how often the topic has permanently refused a message. Such a message stays in
-	// its queue, and later messages of its group wait.
+	// Refused counts permanent rejections by the topic. A rejected message stays in its queue and
+	// blocks later messages in its message group.
 	Refused int64
 }
 
-// Bridge moves messages from a queue that others own to a topic. Use it if a queue has only one
-// consumer and more groups need its messages: configure the topic with [WithFanout], and make the
-// old consumer a group of the topic. Body, attributes, MessageGroupId and MessageDeduplicationId
-// are copied unchanged, with one exception: the broker's message id replaces a deduplication id that
-// is reused, because the topic would drop its second use. So a FIFO queue needs [Queue.DeduplicationIDs].
-// Bridge passes the chosen id on in the attribute seambus_message_id. If a message has no room for
-// that, the groups must treat their deduplication ids as unique.
+// Bridge moves messages from an external queue to a topic. Use it when several groups need the
+// messages of a queue, which can have only one consumer: configure the topic with [WithFanout], and
+// make the original consumer one of its groups. Bridge neither creates nor changes the queue, and
+// several bridges may read from it.
 //
-// A standard queue needs no such setting, because its messages have only one id. A message without a
-// message group gets that of its ce_partitionkey, or else one of its own.
+// The body, attributes, MessageGroupId and MessageDeduplicationId are copied unchanged. The
+// exception is a reused deduplication ID, which is replaced by the SQS message ID because the topic
+// would drop its second use. A FIFO queue therefore requires [Queue.DeduplicationIDs]; a standard
+// queue does not, because its messages have only one ID. Bridge forwards the chosen ID in the
+// seambus_message_id attribute. If a message has no room for it, the groups must treat their
+// deduplication IDs as unique. A message without a message group is assigned the group of its
+// ce_partitionkey, or else a group of its own.
 //
-// Bridge runs until ctx ends. Then it receives nothing more, finishes the messages that it has, and
-// returns nil. An error means that it could not start, or names the messages that it could not
-// finish. Bridge neither creates nor changes the queue. Several bridges may read from the same
-// queue.
+// Bridge runs until ctx is canceled. It then stops receiving, finishes the messages in flight, and
+// returns nil. It returns an error if it could not start, or one that lists the messages it could
+// not finish.
 //
-// A message is first published and then deleted. If the process dies in between, the message is
-// published again with the same id; SQS drops it within five minutes, and the inbox drops it later.
-// Each group keeps its order and does not wait for others. If the topic cannot be reached, Bridge
-// keeps the messages, which costs no receive. If the topic refuses a message, for example because
-// it is too large for SNS or a filter would withhold it, its group waits. Bridge logs an error and tries the message again after
-// growing pauses.
+// Each message is published before it is deleted. After a crash between these steps, it is
+// republished with the same ID, and deduplicated by SQS within five minutes or by the inbox after
+// that. Ordering is preserved within each message group, and message groups do not block each
+// other.
+//
+// While the topic is unreachable, Bridge keeps the messages, so their receive count does not grow.
+// If the topic rejects a message, for example because it is too large for SNS or a filter would
+// withhold it, the message blocks its message group. Bridge logs an error and retries with backoff.
 func (t *Transport) Bridge(ctx context.Context, from Queue, topic string) (Bridged, error) {
 	done, err := t.bridge(ctx, from, topic)
 	if err != nil {

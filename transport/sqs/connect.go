@@ -19,13 +19,13 @@ import (
 	"github.com/seambus/seambus/internal/safetext/password"
 )
 
-// Connect returns clients of SQS and SNS with the standard configuration of the AWS SDK:
-// credentials, region and endpoint come from the environment, shared files or the machine's role.
-// If region or endpoint is not empty, it overrides this configuration. Connect calls neither
-// service, so missing permissions cause an error only at the first use.
+// Connect returns SQS and SNS clients with the AWS SDK's default configuration, which reads
+// credentials, region and endpoint from the environment, shared files or the instance role. A
+// non-empty region or endpoint overrides it. Connect calls neither service, so missing permissions
+// cause an error only on first use.
 //
-// If endpoint is a loopback address, credentials do not come from the metadata service of EC2,
-// unless the environment variable AWS_EC2_METADATA_DISABLED is false.
+// If endpoint is a loopback address, the EC2 metadata service is not used for credentials, unless
+// the environment variable AWS_EC2_METADATA_DISABLED is false.
 func Connect(ctx context.Context, region, endpoint string) (Client, TopicClient, error) {
 	sqs, sns, err := clients(ctx, region, "", endpoint)
 	if err != nil {

@@ -14,9 +14,10 @@ import (
 
 var _ transport.Creator = (*Settings)(nil)
 
-// CreateMissing creates the queues, SNS topics and subscriptions of needs, and the destinations of
-// the topics in Queues and FanoutTopics. It lets SNS deliver to the queues. With Alter it also corrects
-// what exists. A missing external queue is an error. See [transport.Creator].
+// CreateMissing creates the queues, SNS topics and subscriptions in needs, as well as the
+// destinations of the topics in Queues and FanoutTopics, and allows SNS to deliver to the queues.
+// If Alter is set, it also corrects existing resources. A missing external queue is an error. See
+// [transport.Creator].
 func (s *Settings) CreateMissing(ctx context.Context, needs transport.Needs) error {
 	settings := *s
 	settings.Create = true

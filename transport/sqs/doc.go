@@ -1,71 +1,78 @@
-// Package sqs sends events through Amazon SQS FIFO queues, alone or behind SNS FIFO topics. It also
-// reads the standard queues of other programs; see [Queue.Name].
+// Package sqs is the transport for Amazon SQS FIFO queues, optionally behind SNS FIFO topics. It
+// can also read standard queues from external producers; see [Queue.Name].
 //
-// A topic has one of two forms. With one group, it is a single queue ([WithSoleGroup],
-// [WithQueue]). With several groups, it is an SNS FIFO topic that sends to one queue per group
-// ([WithFanout]). Without SNS, the producer and a new group must both name the queue. After a switch to
-// SNS, an outbox keeps its events until the queue that it sent to is subscribed.
+// A topic with one group is a single queue, which the producer and a new group must both declare
+// ([WithQueue], [WithSoleGroup]). A topic with several groups is an SNS FIFO topic that fans out to
+// one queue per group ([WithFanout]). After a topic is switched to SNS, an outbox holds back its
+// events until the queue that it previously sent to is subscribed.
 //
-// Queues are named <topic>_<group>.fifo, and SNS topics <topic>.fifo. The message
-// group is the partition key or, without a key, the event's id. The deduplication id is a hash of the
-// event's id and source. On an external queue it is the event's id.
+// By default, queues are named <topic>_<group>.fifo, and SNS topics <topic>.fifo.
 //
-// The message format is that of watermill-aws: metadata are attributes of type String, and the
-// message's UUID is the attribute _watermill_message_uuid. SQS cannot store more than ten
-// attributes, empty values, or bytes that are not text. The transport packs these, and unpacks
-// them when it receives the message. docs/reference/sqs.md describes the format.
+// # Wire format
 //
-// Another producer's message has no such UUID. It gets its ce_id, the id that a bridge has chosen, or
-// the id that [Queue.DeduplicationIDs] chooses. Otherwise its UUID is empty.
+// The message group is the partition key, or the event's ID if there is no key. The deduplication
+// ID is a hash of the event's ID and source, except on an external queue, where it is the event's
+// ID.
 //
-// SQS charges for each call. So sends, deletes and changes of visibility of all goroutines share
-// calls with up to ten entries. Message groups are handled in parallel, and each one in order. The
-// transport extends the lease of a message until it is settled.
+// The format is compatible with watermill-aws: metadata is stored in String attributes, and the
+// message's UUID in the _watermill_message_uuid attribute. SQS does not support more than ten
+// attributes, empty values or binary data, so the transport packs these when sending and unpacks
+// them when receiving. See docs/reference/sqs.md for details.
 //
-// A call sends only one message of each key. While handlers are slow, a subscription makes a call
-// every half lease. Reading the lag costs one call, and reading the status two.
+// The UUID of an external producer's message is its ce_id, the ID chosen by a bridge, or the ID
+// selected by [Queue.DeduplicationIDs]. Otherwise, it is empty.
 //
-// At a price of USD 0.50 for a million calls, a million events cost about USD 0.17 if each call
-// carries a full batch, and USD 1.50 if it carries one event. An idle subscription makes a call
-// every 20 s.
+// # Delivery and cost
+//
+// Different message groups are handled in parallel, and each one in order. The transport extends a
+// message's lease (its visibility timeout) until it is settled.
+//
+// SQS charges per request, so sends, deletes and visibility changes from all goroutines are
+// combined into batches of up to ten. A send batch contains at most one message per key. At USD
+// 0.50 per million requests, a million events cost about USD 0.17 with full batches, and USD 1.50
+// with one event per request.
+//
+// An idle subscription makes one request every 20 seconds, and one with slow handlers makes a
+// request every half lease. Reading the lag takes one request, and reading the status takes two.
 //
 // # Queues and SNS topics
 //
-// The settings create and alter may add entries to a queue's policy, but they never remove any.
+// The create and alter settings may add statements to a queue's policy, but never remove any.
 //
-// An event that waits for a retry is received again about every 20 seconds. SQS counts each of
-// these receives, for this event and for the events behind it. A redrive policy must allow for
-// these receives.
+// An event that is waiting for a retry is received again about every 20 seconds. Each time, SQS
+// increments the receive count of that event and of those behind it, so a redrive policy must allow
+// for these receives.
 //
-// SNS cannot deliver to a queue that is encrypted with the key alias/aws/sqs. `seambus check`
-// cannot judge other KMS keys, complex policies, or the policies of an AWS organization.
+// SNS cannot deliver to a queue that is encrypted with the alias/aws/sqs key. `seambus check`
+// cannot evaluate other KMS keys, complex policies, or AWS Organizations policies.
 //
-// To use an SNS topic of another account or region, name it in topic_arns. The topic's policy must
-// allow your account sns:ListSubscriptionsByTopic and sns:GetTopicAttributes, and sns:Publish for a
-// producer or sns:Subscribe for a consumer. A topic policy cannot contain sns:GetSubscriptionAttributes
-// or sns:SetSubscriptionAttributes. Grant these in the consumer's IAM policy, and create the SNS
-// subscription from the account that owns the queue, so that this account owns the subscription.
+// To use an SNS topic in another account or region, list it in topic_arns. The topic's policy must
+// grant your account sns:ListSubscriptionsByTopic and sns:GetTopicAttributes, plus sns:Publish for
+// a producer or sns:Subscribe for a consumer. A topic policy cannot contain
+// sns:GetSubscriptionAttributes or sns:SetSubscriptionAttributes. Grant these in the consumer's IAM
+// policy, and create the SNS subscription from the account that owns the queue, so that this
+// account owns the subscription.
 //
-// A producer checks once a minute, while it publishes, that its SNS topic has a subscription whose queue
-// exists. Otherwise its events wait in the outbox. SNS drops those that are published before the check
-// notices. A queue on which the producer has no permissions is assumed to exist.
+// While it publishes, a producer checks once per minute that its SNS topic has a subscription whose
+// queue exists. If not, its events wait in the outbox, but SNS drops those published before the
+// check notices. A queue on which the producer has no permissions is assumed to exist.
 //
 // If an attribute contains a quote, a backslash or a control character, SNS does not deliver the
 // message to subscriptions that have a filter. Seambus avoids this by packing such values. `seambus
-// bridge` copies attributes unchanged, so it leaves such a message in its queue while a filter exists.
-// Without raw message delivery, an event with packed attributes becomes a dead letter.
+// bridge` copies attributes unchanged, so it leaves such a message in its queue while a filter
+// exists. Without raw message delivery, an event with packed attributes becomes a dead letter.
 //
 // # Limits
 //
-//   - A deleted queue cannot be created again for 60 seconds.
-//   - A shutdown waits for the running receive call. If drain_timeout is shorter than long_poll,
-//     that call may still take messages, and these stay invisible to other processes for the time
-//     of lease.
-//   - Queues that were created before August 2025 accept 256 KiB; alter raises this limit. To
-//     raise the limit of an existing SNS topic, first raise MaximumMessageSize of its queues, and
-//     then that of the topic.
-//   - A missing queue, permission or KMS key stops only the events of that topic; the relay publishes
-//     the others. Throttling and wrong credentials pause the whole relay.
-//   - A service without subscriptions does not call AWS before it publishes its first event. So its
-//     start cannot find a wrong address.
+//   - A deleted queue cannot be recreated for 60 seconds.
+//   - Shutdown waits for the current long poll. If drain_timeout is shorter than long_poll, that
+//     request may still receive messages, which then stay invisible to other processes until their
+//     lease expires.
+//   - Queues created before August 2025 accept 256 KiB; the alter setting raises this limit. To
+//     raise the limit of an existing SNS topic, raise MaximumMessageSize on its queues first, and
+//     then on the topic.
+//   - A missing queue, permission or KMS key blocks only the affected topic, and the relay keeps
+//     publishing the others. Throttling and invalid credentials pause the whole relay.
+//   - A service without subscriptions does not call AWS until it publishes its first event, so a
+//     wrong endpoint is not detected at startup.
 package sqs

@@ -12,43 +12,43 @@ import (
 	"github.com/seambus/seambus/transport"
 )
 
-// Settings contains the configuration of SQS and SNS. See [transport.Settings]; the options of
-// [New] describe the fields. Credentials cannot be configured here. They come from the standard
-// sources of the AWS SDK.
+// Settings configures the SQS transport; see [transport.Settings]. The fields correspond to the
+// options of [New]. Credentials are not configured here; they come from the AWS SDK's default
+// credential chain.
 type Settings struct {
-	Region       string                   `config:"region,host" doc:"The AWS region. Default: the AWS SDK takes it from the environment, the shared configuration or the instance."`
+	Region       string                   `config:"region,host" doc:"The AWS region. Default: the region from the AWS SDK's environment variables, shared configuration or instance metadata."`
 	Endpoint     string                   `config:"endpoint" doc:"URL of SQS and SNS, for emulators and private endpoints. Default: AWS in this region."`
 	Profile      string                   `config:"profile" doc:"Profile in the shared configuration of the AWS SDK. Default: the one that the SDK chooses."`
-	SoleGroup    string                   `config:"sole_group" doc:"The group for all other topics: those that are not listed in queues and do not go through SNS. Default: the group of the topic's subscription in this file."`
+	SoleGroup    string                   `config:"sole_group" doc:"The only group of every topic that is not listed in queues and does not go through SNS. Default: none, so producers and new groups must list such a topic in queues. An existing group can still read its own queue."`
 	Fanout       string                   `config:"fanout" enum:"sns" doc:"With sns, messages go through an SNS FIFO topic, so several groups can receive them. Default: messages go directly to the queue of the only group."`
 	FanoutTopics []string                 `config:"fanout_topics" doc:"Topics that go through SNS if fanout is set. Default: all."`
 	TopicARNs    map[string]string        `config:"topic_arns" doc:"ARNs of SNS topics, by topic, for those with another account, region or name. Seambus never creates them. Default: <topic>.fifo in this account."`
-	Queues       map[string]QueueSettings `config:"queues" doc:"Settings of single queues, by topic/group. Without SNS, the producer and the consumer both list the queue of the topic's only group here."`
-	Prefix       string                   `config:"prefix" doc:"Prefix of the names of queues and SNS topics, for example staging-. Several environments can then share an account. It is not added to names that you set in queues."`
+	Queues       map[string]QueueSettings `config:"queues" doc:"Per-queue settings, by topic/group. Without SNS, both the producer and the consumer list the queue of the topic's only group here."`
+	Prefix       string                   `config:"prefix" doc:"Prefix for queue and SNS topic names, for example staging-, so that several environments can share an account. It is not added to names that you set in queues."`
 	Create       bool                     `config:"create" doc:"Create missing queues, SNS topics and SNS subscriptions. Default: a missing one is an error."`
-	Alter        bool                     `config:"alter" doc:"Correct the settings of existing queues and SNS subscriptions. Default: a wrong setting is an error if events would be lost or refused, and otherwise a warning in the log."`
-	Lease        time.Duration            `config:"lease" min:"2s" max:"12h" doc:"After a process crashes, its messages stay invisible to other processes for this time, in whole seconds."`
-	Linger       time.Duration            `config:"linger" min:"0s" max:"1m" doc:"How long a message waits for other messages, so that one call sends or deletes several."`
+	Alter        bool                     `config:"alter" doc:"Correct the attributes of existing queues and SNS subscriptions. Default: a wrong attribute is an error if events would be lost or rejected, and otherwise a warning in the log."`
+	Lease        time.Duration            `config:"lease" min:"2s" max:"12h" doc:"Visibility timeout, in whole seconds. After a process crashes, its messages stay invisible to other processes for this long."`
+	Linger       time.Duration            `config:"linger" min:"0s" max:"1m" doc:"How long to wait for more messages to fill a send or delete batch."`
 	LongPoll     time.Duration            `config:"long_poll" min:"0s" max:"20s" doc:"How long a receive call waits for messages, in whole seconds."`
-	Receivers    int                      `config:"receivers" min:"1" max:"100" doc:"Maximum number of receive calls that a subscription makes at the same time."`
-	MessageBytes *int                     `config:"message_bytes,size" min:"4097B" max:"1MiB" doc:"Size of the largest message, including attributes. It is an error if a queue or SNS topic has a lower limit. Default: the limit of each queue, at most 1MiB, or 256KiB behind SNS."`
+	Receivers    int                      `config:"receivers" min:"1" max:"100" doc:"Maximum number of concurrent receive calls per subscription."`
+	MessageBytes *int                     `config:"message_bytes,size" min:"4097B" max:"1MiB" doc:"Maximum message size, including attributes. A queue or SNS topic with a lower limit is an error. Default: the limit of each queue, at most 1MiB, or 256KiB behind SNS."`
 
-	// Client and TopicClient are used instead of new clients if a program sets them.
+	// Client and TopicClient, if set, are used instead of creating new clients.
 	Client      Client
 	TopicClient TopicClient
 }
 
-// QueueSettings contains the settings of one group's queue that differ from the defaults. See
-// [Queue].
+// QueueSettings overrides the defaults for one group's queue. See [Queue].
 type QueueSettings struct {
-	Name               string `config:"name" doc:"The queue's name or its URL. Without .fifo at its end it is a standard queue, which needs external and any_order. Default: <topic>_<group>.fifo."`
-	External           bool   `config:"external" doc:"The queue belongs to another program. Seambus never creates or changes it."`
-	AllowNativeRedrive bool   `config:"allow_native_redrive" doc:"Accept a queue whose redrive policy allows fewer than 1000 receives. Events may then lose their order, because SQS moves a message away after this number of receives."`
-	AllowFilter        bool   `config:"allow_filter" doc:"Accept a filter on the queue's SNS subscription. SNS then drops each event that the filter does not accept, even if the group handles it. Default: a filter is an error."`
-	DeduplicationIDs   string `config:"deduplication_ids" enum:"unique|reused" doc:"For messages of other programs without ce_id. With unique, the deduplication id is the event's id, so the inbox drops a message that is sent again. With reused, each message is a new event. Default: such a message is a dead letter, unless its decoder finds an id."`
+	Name               string `config:"name" doc:"The queue's name or URL. A name without the .fifo suffix refers to a standard queue, which requires external and any_order. Default: <topic>_<group>.fifo."`
+	External           bool   `config:"external" doc:"The queue is managed by someone else, so Seambus never creates or changes it."`
+	AllowNativeRedrive bool   `config:"allow_native_redrive" doc:"Accept a queue whose redrive policy allows fewer than 1000 receives. This can break ordering, because SQS then moves a failing message to its dead-letter queue."`
+	AllowFilter        bool   `config:"allow_filter" doc:"Accept a filter policy on the queue's SNS subscription. SNS then drops every event that does not match, even if the group has a handler for it. Default: a filter is an error."`
+	DeduplicationIDs   string `config:"deduplication_ids" enum:"unique|reused" doc:"How to identify messages from external producers that set no ce_id. With unique, the deduplication ID is the event's ID, so the inbox drops a message that is sent again. With reused, each message is a new event. Default: such a message is dead-lettered unless its decoder provides an ID."`
 }
 
-// Driver lets package config read the settings of SQS: a URL sqs://region, or the block sqs.
+// Driver enables SQS in the config file, either as an sqs://region URL or as an sqs block. Pass it
+// to config.WithDrivers.
 func Driver() transport.Settings { return defaults() }
 
 func defaults() *Settings {

@@ -16,10 +16,10 @@ import (
 
 var _ transport.Examiner = (*Settings)(nil)
 
-// Examine checks that the queues, SNS topics and subscriptions of needs exist and have the right
-// attributes, and that SNS may deliver to the queues. It warns of attributes and filters that can drop
-// events, of SNS topics without a subscription, and of what it cannot judge.
-// What the transport would create is not an error. See [transport.Examiner].
+// Examine checks that the queues, SNS topics and subscriptions in needs exist and have the right
+// attributes, and that SNS may deliver to the queues. It warns about attributes and filters that
+// can drop events, SNS topics without a subscription, and anything it cannot evaluate. A missing
+// resource is not an error if the transport would create it. See [transport.Examiner].
 func (s *Settings) Examine(ctx context.Context, needs transport.Needs) error {
 	look := *s
 	look.Create = false

@@ -14,12 +14,12 @@ import (
 	"github.com/seambus/seambus/transport/internal/sqsapi"
 )
 
-// Metadata of a message that neither this transport nor watermill-aws has sent, named as
-// watermill-aws names them.
+// Metadata that is added to messages from producers other than this transport and watermill-aws.
+// The names are those that watermill-aws uses.
 const (
-	// MetaGroupID holds the MessageGroupId.
+	// MetaGroupID contains the MessageGroupId.
 	MetaGroupID = "MessageGroupId"
-	// MetaDedupID holds the MessageDeduplicationId, which may also be the message's UUID; see
+	// MetaDedupID contains the MessageDeduplicationId, which may also be the message's UUID; see
 	// [Queue.DeduplicationIDs].
 	MetaDedupID = header.SQSDedupID
 )

@@ -14,8 +14,8 @@ var (
 	_ transport.Inspector = (*Transport)(nil)
 )
 
-// Inspect returns the result of [Transport.Lag]; see [transport.Inspector]. SQS does not know the
-// members. The age is unknown too, because receiving a message would count as a delivery.
+// Inspect returns the result of [Transport.Lag]; see [transport.Inspector]. SQS does not track
+// members, and the age is unknown because receiving a message would count as a delivery.
 func (t *Transport) Inspect(ctx context.Context, topic, group string) (transport.GroupState, error) {
 	lag, err := t.Lag(ctx, topic, group)
 	state := transport.GroupState{Lag: lag, Members: -1}
@@ -25,8 +25,8 @@ func (t *Transport) Inspect(ctx context.Context, topic, group string) (transport
 	return state, err
 }
 
-// FindMissing names the group's queue, its SNS topic or its subscription if that does not exist. A subscription
-// that does not deliver all messages counts as missing. See [transport.Finder].
+// FindMissing reports the group's queue, SNS topic or subscription if it does not exist. A
+// subscription that does not deliver all messages counts as missing. See [transport.Finder].
 func (t *Transport) FindMissing(ctx context.Context, topic, group string) (string, error) {
 	what, err := t.findMissing(ctx, topicGroup{topic, group})
 	if err != nil {

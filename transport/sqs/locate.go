@@ -15,10 +15,10 @@ var (
 	_ transport.Namer   = (*Settings)(nil)
 )
 
-// Locate returns the name of the group's queue and of the SNS topic before it, if there is one.
+// Locate returns the name of the group's queue, and of its SNS topic if it has one.
 func (t *Transport) Locate(topic, group string) string { return t.cfg.locate(topic, group) }
 
-// Locate returns the same as [Transport.Locate] and needs no transport.
+// Locate is like [Transport.Locate], but does not need an open transport.
 func (s *Settings) Locate(topic, group string) string {
 	cfg, _ := s.config() // Check reports what is wrong
 	return cfg.locate(topic, group)
@@ -45,7 +45,7 @@ func (c *config) snsName(topic string) string {
 // Names returns the SNS topic or the queue that each topic is published to. See [transport.Namer].
 func (t *Transport) Names() (topics, groups map[string]string) { return t.cfg.destinations(), nil }
 
-// Names returns the same as [Transport.Names] and needs no transport.
+// Names is like [Transport.Names], but does not need an open transport.
 func (s *Settings) Names() (topics, groups map[string]string) {
 	cfg, _ := s.config() // Check reports what is wrong
 	return cfg.destinations(), nil

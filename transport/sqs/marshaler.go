@@ -5,8 +5,8 @@ import (
 	sqstypes "github.com/aws/aws-sdk-go-v2/service/sqs/types"
 )
 
-// Marshaler gives a publisher or subscriber of watermill-aws the format of this transport. It
-// extends Watermill's format with more than ten headers, empty values and binary payloads.
+// Marshaler lets a watermill-aws publisher or subscriber use this transport's wire format, which
+// extends Watermill's with support for more than ten headers, empty values and binary payloads.
 type Marshaler struct {
 	// DeduplicationIDs is as in [Queue].
 	DeduplicationIDs string

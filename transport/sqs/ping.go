@@ -19,10 +19,9 @@ var (
 // seconds. See [transport.Reporter].
 func (t *Transport) Incidents() []transport.Incident { return t.board.Incidents() }
 
-// Ping returns nil while the broker answers. Otherwise the error says which calls have failed,
-// since when, and why. Ping makes no call itself, because calls cost money. It only knows about
-// topics that are published to or subscribed, and forgets a failure after one minute without
-// another. See [transport.Pinger].
+// Ping reports recent request failures: which requests failed, since when, and why. It makes no
+// request itself, because AWS charges for each one. It therefore covers only the topics in use, and
+// forgets a failure after a minute without another. See [transport.Pinger].
 func (t *Transport) Ping(context.Context) error {
 	t.mu.Lock()
 	senders := maps.Clone(t.senders)

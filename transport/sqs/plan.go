@@ -16,8 +16,8 @@ import (
 
 var _ transport.Planner = (*Settings)(nil)
 
-// Plan runs CreateMissing with clients that only note each change. The ARN of a new queue or SNS topic
-// has the words REGION and ACCOUNT. See [transport.Planner].
+// Plan runs CreateMissing with clients that record changes instead of making them. The ARN of a new
+// queue or SNS topic contains the placeholders REGION and ACCOUNT. See [transport.Planner].
 func (s *Settings) Plan(ctx context.Context, needs transport.Needs) ([]transport.Resource, error) {
 	settings := *s
 	if err := settings.connect(ctx); err != nil {

@@ -21,15 +21,15 @@ var (
 	_ message.SubscribeInitializer = (*Subscriber)(nil)
 )
 
-// Subscribe checks the group's queue and starts to receive. The channel is closed when ctx ends, or
-// by Close of the subscriber or the transport. Subscribe returns an error if the queue does not
-// exist, or belongs to another group.
+// Subscribe checks the group's queue and starts receiving. It returns an error if the queue does
+// not exist or belongs to another group. The channel is closed when ctx is canceled, or when the
+// subscriber or the transport is closed.
 func (s *Subscriber) Subscribe(ctx context.Context, topic string) (<-chan *message.Message, error) {
 	return s.member.Subscribe(ctx, topic)
 }
 
-// SubscribeInitialize makes sure that the group gets all messages that are published from now on.
-// It receives nothing itself. It checks or creates the queue and, behind SNS, its subscription. It
+// SubscribeInitialize ensures that the group receives all messages published from now on, by
+// checking or creating its queue and any SNS subscription. It does not receive messages itself. It
 // implements message.SubscribeInitializer.
 func (s *Subscriber) SubscribeInitialize(topic string) error {
 	ctx, cancel := context.WithTimeout(context.Background(), 3*s.transport.cfg.timeout)
@@ -40,15 +40,14 @@ func (s *Subscriber) SubscribeInitialize(topic string) error {
 	return nil
 }
 
-// Drain returns messages to the broker that no handler has. It waits until the handlers have
-// finished and the acknowledged messages are deleted, or until ctx ends; see
-// [transport.Subscriber]. It also waits for the answer of a running receive call, up to
-// [WithLongPoll]. If it cancelled this call, messages of the answer could stay hidden for a lease.
+// Drain returns messages that no handler has started to the broker. It then waits until the
+// handlers have finished and the acknowledged messages are deleted, or until ctx is canceled; see
+// [transport.Subscriber]. It also waits for a pending receive request, for up to [WithLongPoll],
+// because canceling it could leave its messages invisible until their lease expires.
 func (s *Subscriber) Drain(ctx context.Context) error { return s.member.Drain(ctx) }
 
-// Close cancels the contexts of messages in flight with [transport.ErrShutdown], returns these
-// messages to the broker, and closes the channels. It waits a short time until the broker has been
-// informed.
+// Close cancels in-flight messages with [transport.ErrShutdown], returns them to the broker, and
+// closes the channels. It waits briefly for those requests to complete.
 func (s *Subscriber) Close() error {
 	s.member.Close()
 	return nil

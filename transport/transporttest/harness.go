@@ -1,17 +1,27 @@
-// Package transporttest is the conformance suite for transports. It tests what every transport must
-// do, on the transport alone. A transport's test consists of a [Harness] and a call of [Run].
+// Package transporttest is the conformance suite for transports. It tests the contract of
+// [transport.Transport] in isolation, without a bus. To use it, describe your transport in a
+// [Harness] and call [Run]:
 //
-// The harness declares the capabilities of the transport. If a capability is not declared, its
-// cases are skipped. If a declared capability does not work, its cases fail. The output names the
-// capability in both cases.
+//	func TestConformance(t *testing.T) {
+//		transporttest.Run(t, transporttest.Harness{
+//			Open: func(ctx context.Context, _ transport.Transport) (transport.Transport, error) {
+//				return mybroker.Connect(ctx, address)
+//			},
+//			Declares: []transporttest.Feature{transporttest.Bytes, transporttest.Delay},
+//		})
+//	}
 //
-// No case fails because the machine is slow, if the transport's leases and timeouts are long. So
-// use a bubble, or open the transport with long leases and let Harness.Crash end them. Only the
-// case "a lease does not end while its handler runs" needs a short lease to show anything: it holds
-// a message for 60 units.
+// Cases for a capability that the harness does not declare are skipped, and cases for a declared
+// capability that does not work fail. Either way, the output names the capability.
 //
-// Each case about order ends with two members. While a message is unfinished, neither may get a
-// later message of its key. So a transport whose members compete for one queue fails all of them.
+// The cases are reliable on a slow machine as long as the transport's leases and timeouts are long.
+// Either use a testing/synctest bubble, or open the transport with long leases and expire them in
+// [Harness.Crash]. Only the case "a lease does not end while its handler runs", which holds a
+// message for 60 units, needs a short lease to be meaningful.
+//
+// Every ordering case ends with two members, neither of which may receive a message while an
+// earlier one with the same key is unfinished. A transport whose members simply compete for one
+// queue fails all of them.
 //
 // The case with 16 publishers sends fewer messages with -short, and more if the environment
 // variable SEAMBUS_TEST_SOAK is set.
@@ -37,28 +47,30 @@ type Feature string
 
 // The capabilities that a harness may declare.
 const (
-	// Bytes: empty, NUL and invalid UTF-8 payloads and odd header values arrive unchanged.
+	// Bytes means that empty, NUL and invalid UTF-8 payloads and unusual header values arrive
+	// unchanged.
 	Bytes Feature = "bytes"
-	// Delay: a nack's delay is kept, up to the transport's MaxDelay.
+	// Delay means that a nack's delay is honored, up to the transport's MaxDelay.
 	Delay Feature = "delay"
-	// Deliveries: redeliveries are counted.
+	// Deliveries means that redeliveries are counted.
 	Deliveries Feature = "deliveries"
-	// Leases: a lease can be lost while its handler runs. Needs Harness.ExpireLease.
+	// Leases means that a lease can be lost while its handler runs. It requires Harness.ExpireLease.
 	Leases Feature = "leases"
-	// Crash: a member can stop without settling its messages. Needs Harness.Crash.
+	// Crash means that a member can stop without settling its messages. It requires Harness.Crash.
 	Crash Feature = "crash"
-	// Restart: the broker can stop and start again. Needs Harness.Restart.
+	// Restart means that the broker can be restarted. It requires Harness.Restart.
 	Restart Feature = "restart"
-	// Outage: the broker can be away while a member stops. Needs Harness.Disconnect.
+	// Outage means that the broker can be unreachable while a member shuts down. It requires
+	// Harness.Disconnect.
 	Outage Feature = "outage"
-	// Settled: OnSettled works. Transports that are not durable must declare it.
+	// Settled means that [transport.OnSettled] works. Non-durable transports must declare it.
 	Settled Feature = "settled"
-	// Limits: messages that exceed the transport's Limits are refused. Do not declare it for
-	// transports without limits.
+	// Limits means that messages exceeding the transport's Limits are rejected. Do not declare it
+	// for a transport without limits.
 	Limits Feature = "limits"
-	// Lag: the transport reports a group's lag, as a [transport.Lagger].
+	// Lag means that the transport implements [transport.Lagger].
 	Lag Feature = "lag"
-	// Beginning: a new group can begin with new messages, as a [transport.Beginner].
+	// Beginning means that the transport implements [transport.Beginner].
 	Beginning Feature = "beginning"
 )
 
@@ -66,26 +78,26 @@ const (
 type Harness struct {
 	privateAPI
 
-	// Open returns a new connection to the broker. The suite closes it. All connections of a case
-	// must reach the same broker. first is the first connection of the case; it is nil in the first
-	// call. A transport that contains its own broker returns first.
+	// Open returns a new connection to the broker, which the suite closes. All connections within a
+	// case must reach the same broker. first is the case's first connection, or nil in the first
+	// call. A transport that embeds its own broker should return first.
 	Open func(ctx context.Context, first transport.Transport) (transport.Transport, error)
 	// Topic returns a topic that no other case uses. By default the topics are "t1", "t2" and so
 	// on.
 	Topic func(ctx context.Context) (string, error)
 	// Declares lists the capabilities of the transport.
 	Declares []Feature
-	// Unit is a short time for this transport. The suite waits several units for messages that must
-	// arrive, and one unit for messages that must not. The default is 100 ms. With Bubble it is
-	// virtual time.
+	// Unit is the suite's base time interval, which should be short for this transport. The suite
+	// waits several units for messages that must arrive, and one unit for messages that must not.
+	// The default is 100 ms. With Bubble, time is virtual.
 	Unit time.Duration
 	// Bubble runs every case in a testing/synctest bubble.
 	Bubble bool
 
-	// ExpireLease ends the lease of a message in flight.
+	// ExpireLease expires the lease of an in-flight message.
 	ExpireLease func(t transport.Transport, topic, group, id string) error
-	// Crash stops the members that t has in a group, like a crash of their process. Their messages
-	// must be delivered again within Patience.
+	// Crash stops the members that t has in a group, as if their process had crashed. Their messages
+	// must be redelivered within Patience.
 	Crash func(t transport.Transport, group string) error
 	// Restart stops the broker and starts it again. No other case of this [Run] runs meanwhile.
 	Restart func(ctx context.Context) error
@@ -95,11 +107,11 @@ type Harness struct {
 	// Faults lists cases that fail because of a bug in an emulator of the broker, with a
 	// description of the bug. These cases are skipped. Leave it empty for the real broker.
 	Faults map[string]string
-	// Exceptions lists cases that the transport does not pass by design, with what it does instead.
-	// These cases are skipped. A case about order cannot be listed; declare Unordered instead.
+	// Exceptions lists cases that the transport fails by design, with a description of what it does
+	// instead. These cases are skipped. Ordering cases cannot be listed; declare Unordered instead.
 	Exceptions map[string]string
-	// Patience is how long the suite waits for messages that must arrive. It only guards against a
-	// hang. The default is 300 units, and without Bubble at least two minutes.
+	// Patience is the timeout for messages that must arrive, and only guards against hangs. The
+	// default is 300 units and, without Bubble, at least two minutes.
 	Patience time.Duration
 }
 

@@ -11,7 +11,7 @@ import (
 	"github.com/seambus/seambus/transport"
 )
 
-// SASLSettings configure SASL authentication. For other mechanisms use Sarama in [Settings].
+// SASLSettings configures SASL authentication. For other mechanisms, use [Settings.Sarama].
 type SASLSettings struct {
 	Mechanism string           `config:"mechanism,required" enum:"plain|scram256|scram512" doc:"SASL mechanism."`
 	User      string           `config:"user,user,required" doc:"The user's name."`

@@ -1,9 +1,11 @@
-// Package watermillkafka is a transport on watermill-kafka/v3 and its client sarama. It shares topics,
-// partitions and consumer groups with services that use these libraries directly.
+// Package watermillkafka is a Kafka transport built on watermill-kafka/v3 and its client, sarama.
+// Use it to share topics, partitions and consumer groups with services that use these libraries
+// directly.
 //
-// It handles one message of each partition at a time. Package kafka handles keys in parallel.
+// It handles one message per partition at a time, whereas package kafka handles a partition's keys
+// in parallel.
 //
-// When Kafka moves a partition to another process, the old process may still start a waiting
+// When Kafka moves a partition to another process, the previous owner may still start a waiting
 // handler during revoke_grace.
 package watermillkafka
 
@@ -24,33 +26,35 @@ import (
 
 const scheme = "watermill-kafka"
 
-// Settings are the configuration of the transport; see [transport.Settings]. Begin with the result
-// of [Driver]. A program sets the fields without a tag in a driver of its own.
+// Settings configures the transport; see [transport.Settings]. Start from the result of [Driver].
+// Fields without a struct tag are not available in the config file; to set them, wrap Driver in
+// your own driver function.
 type Settings struct {
 	Brokers         []string          `config:"brokers,host,required" doc:"Addresses of one or more brokers, host:port each."`
-	TLS             *TLSSettings      `config:"tls" off:"NoTLS" doc:"Connect with TLS. The files are read once, at the start. The SASL mechanism plain needs this key; false lets it send the password in clear text. Default: no TLS."`
-	SASL            *SASLSettings     `config:"sasl" doc:"SASL authentication. The password is read once, at the start. Default: none."`
-	Topics          map[string]string `config:"topics" doc:"Names on the cluster, by topic. Default: the prefix and the topic."`
-	Groups          map[string]string `config:"groups" doc:"Names on the cluster, by group. Default: the prefix and the group."`
+	TLS             *TLSSettings      `config:"tls" off:"NoTLS" doc:"Connect with TLS. The files are read once, at startup. The plain SASL mechanism requires this setting; false lets it send the password in clear text. Default: no TLS."`
+	SASL            *SASLSettings     `config:"sasl" doc:"SASL authentication. The password is read once, at startup. Default: none."`
+	Topics          map[string]string `config:"topics" doc:"Maps topics to their names on the cluster. Default: the prefix followed by the topic."`
+	Groups          map[string]string `config:"groups" doc:"Maps groups to their names on the cluster. Default: the prefix followed by the group."`
 	Prefix          string            `config:"prefix" doc:"Prefix of the names that are not listed in topics or groups."`
 	Create          *TopicSettings    `config:"create" doc:"Create missing topics with these settings. Default: a missing topic is an error."`
-	MaxMessageBytes int               `config:"max_message_bytes,size" min:"1000B" max:"64MiB" doc:"Largest message, payload and metadata together."`
+	MaxMessageBytes int               `config:"max_message_bytes,size" min:"1000B" max:"64MiB" doc:"Maximum message size, including payload and metadata."`
 	RevokeGrace     time.Duration     `config:"revoke_grace" min:"0s" max:"50s" doc:"How long handlers may take to finish when the group rebalances."`
 
-	// NoTLS allows a password or token without TLS. A file sets it with tls: false.
+	// NoTLS allows sending a password or token without TLS. In the config file, use tls: false.
 	NoTLS bool
-	// Marshaler converts messages. It must keep their metadata. If an event has a partition key,
-	// that replaces the record's key. A record that Marshaler cannot read becomes a dead letter.
-	// Default: Watermill's DefaultMarshaler.
+	// Marshaler converts messages, and must preserve their metadata. An event's partition key, if
+	// any, replaces the record's key. A record that cannot be unmarshaled becomes a dead letter. The
+	// default is Watermill's DefaultMarshaler.
 	Marshaler wmkafka.MarshalerUnmarshaler
-	// Sarama may change the client's configuration, after the other settings. It may be called several
-	// times, each time for a new configuration. Unlike in Watermill,
-	// the producer waits for all replicas, and a new group reads committed records from the oldest
-	// one. Open refuses a producer that could lose records or divide a key.
+	// Sarama customizes the client's configuration after the other settings are applied. It may be
+	// called several times, each time with a new configuration. Unlike in Watermill, the producer
+	// waits for all replicas by default, and a new group reads committed records from the oldest
+	// offset. Open rejects a producer configuration that could lose records or spread a key across
+	// partitions.
 	Sarama func(*sarama.Config)
 }
 
-// TLSSettings configure a TLS connection.
+// TLSSettings configures TLS.
 type TLSSettings struct {
 	CA         string `config:"ca" doc:"PEM file of the certificate authorities to trust. Default: the system's."`
 	Cert       string `config:"cert" doc:"PEM file of this client's certificate."`
@@ -58,14 +62,14 @@ type TLSSettings struct {
 	ServerName string `config:"server_name" doc:"Name in the brokers' certificates. Default: the broker's host name."`
 }
 
-// TopicSettings describe topics that the transport creates.
+// TopicSettings configures the topics that the transport creates.
 type TopicSettings struct {
 	Partitions  int32 `config:"partitions" min:"0" doc:"Partitions of a new topic. 0 means the broker's default."`
-	Replication int16 `config:"replication" min:"0" doc:"Replicas of a new topic. 0 means the broker's default."`
+	Replication int16 `config:"replication" min:"0" doc:"Replication factor of a new topic. 0 means the broker's default."`
 }
 
-// Driver adds the transport to package config: URLs of the form watermill-kafka://host:port, and the
-// block watermill-kafka. The result is a *[Settings].
+// Driver enables the transport in the config file, either as a watermill-kafka://host:port URL or
+// as a watermill-kafka block. The result is a *[Settings].
 func Driver() transport.Settings {
 	return &Settings{MaxMessageBytes: brokers.KafkaMessageBytes, RevokeGrace: 10 * time.Second}
 }

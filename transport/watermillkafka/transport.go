@@ -32,18 +32,18 @@ type cluster struct {
 	found    sync.Map     // names of topics that exist
 }
 
-// Open connects to the cluster. Topics are looked for, or created, at their first use.
+// Open connects to the cluster. Topics are looked up or created on first use.
 func (s *Settings) Open(ctx context.Context, needs transport.Needs) (transport.Transport, error) {
 	return s.driver().Open(ctx, needs)
 }
 
-// Examine checks that the cluster answers and has the topics. It warns of each setting of a topic
-// that can drop events. See [transport.Examiner].
+// Examine checks that the cluster is reachable and that the topics exist. It warns about topic
+// settings that can drop events. See [transport.Examiner].
 func (s *Settings) Examine(ctx context.Context, needs transport.Needs) error {
 	return s.driver().Examine(ctx, needs)
 }
 
-// CreateMissing creates the topics of needs. If Create is nil, they get the broker's defaults. See
+// CreateMissing creates the topics in needs, with the broker's defaults if Create is nil. See
 // [transport.Creator].
 func (s *Settings) CreateMissing(ctx context.Context, needs transport.Needs) error {
 	return s.driver().CreateMissing(ctx, needs)

@@ -1,14 +1,13 @@
-// Package watermillsql is a transport on watermill-sql/v3, with PostgreSQL, MySQL or MariaDB. It
-// shares tables and consumer groups with services that use this library directly.
+// Package watermillsql is a transport built on watermill-sql/v3, for PostgreSQL, MySQL and MariaDB.
+// Use it to share tables and consumer groups with services that use that library directly.
 //
-// A group handles one message of a topic at a time, while the subscriber keeps a transaction open
-// on a connection of the pool. On MySQL and MariaDB publishers of the topic may wait for this
-// transaction. On PostgreSQL newer messages of all topics wait for it, and for each other
-// transaction that writes on the server. Messages are never deleted. Package sqllog has none of
-// these limits.
+// It has several limitations that package sqllog does not have. Messages are never deleted. A group
+// handles one message per topic at a time, while the subscriber keeps a transaction open on a
+// pooled connection, even during a pause.
 //
-// The transaction stays open during a pause too. On MySQL and MariaDB, a handler that publishes to
-// its own topic must use an outbox.
+// On PostgreSQL, that transaction, like any other writing transaction on the server, delays newer
+// messages on all topics. On MySQL and MariaDB, it can block the topic's publishers, so a handler
+// that publishes to its own topic must use an outbox.
 package watermillsql
 
 import (
@@ -26,26 +25,28 @@ import (
 
 const scheme = "watermill-sql"
 
-// Settings are the configuration of the transport; see [transport.Settings]. Begin with the result
-// of [Driver]. A program sets the fields without a tag in a driver of its own.
+// Settings configures the transport; see [transport.Settings]. Start from the result of [Driver].
+// Fields without a struct tag are not available in the config file; to set them, wrap Driver in
+// your own driver function.
 type Settings struct {
-	Database        string            `config:"database,host" doc:"Name of one of the databases, not SQLite. It is needed only if there are several."`
-	Topics          map[string]string `config:"topics" doc:"Watermill's names, by topic. Default: the same name."`
-	Groups          map[string]string `config:"groups" doc:"Watermill's consumer groups, by group. Default: the same name."`
+	Database        string            `config:"database,host" doc:"Name of one of the configured databases; SQLite is not supported. Required only if there are several."`
+	Topics          map[string]string `config:"topics" doc:"Maps topics to Watermill topic names. Default: the same name."`
+	Groups          map[string]string `config:"groups" doc:"Maps groups to Watermill consumer groups. Default: the same name."`
 	Create          bool              `config:"create" doc:"Create missing tables, with a binary payload column. Default: a missing table is an error."`
-	Poll            time.Duration     `config:"poll" min:"1ms" max:"1h" doc:"How often an idle subscription looks for messages."`
-	AckDeadline     time.Duration     `config:"ack_deadline" min:"1s" max:"1h" doc:"After this time an unfinished message is read again in a new transaction. It must be longer than the handlers' timeout."`
-	MaxMessageBytes int               `config:"max_message_bytes,size" min:"1000B" max:"64MiB" doc:"Largest message, payload and metadata together."`
+	Poll            time.Duration     `config:"poll" min:"1ms" max:"1h" doc:"How often an idle subscription polls for messages."`
+	AckDeadline     time.Duration     `config:"ack_deadline" min:"1s" max:"1h" doc:"An unfinished message is redelivered in a new transaction after this time. It must be longer than the handler timeout."`
+	MaxMessageBytes int               `config:"max_message_bytes,size" min:"1000B" max:"64MiB" doc:"Maximum message size, including payload and metadata."`
 
-	// Schema and Offsets describe the tables. They must deliver a topic in order, to one member of a
-	// group at a time. On MySQL they need an AUTO_INCREMENT offset and Watermill's table of offsets.
-	// The lag is known only if they have Watermill's default types. Default: those.
+	// Schema and Offsets describe the tables, and default to Watermill's default adapters. They must
+	// deliver a topic in order, to one member of a group at a time. On MySQL, they need an
+	// AUTO_INCREMENT offset and Watermill's offsets table. The lag is known only with the default
+	// adapter types.
 	Schema  wmsql.SchemaAdapter
 	Offsets wmsql.OffsetsAdapter
 }
 
-// Driver adds the transport to package config: URLs of the form watermill-sql://NAME, where NAME is
-// one of the configured databases, and the block watermill-sql. The result is a *[Settings].
+// Driver enables the transport in the config file, either as a watermill-sql://NAME URL, where NAME
+// is one of the configured databases, or as a watermill-sql block. The result is a *[Settings].
 func Driver() transport.Settings {
 	return &Settings{Poll: time.Second, AckDeadline: time.Minute, MaxMessageBytes: 1_000_000}
 }

@@ -29,13 +29,14 @@ type database struct {
 	guessesTypes bool // see the function
 }
 
-// Open uses the database that needs.Database returns. Tables are looked for, or created, at the
-// first use of their topic.
+// Open uses the database returned by needs.Database. A topic's tables are looked up or created on
+// first use.
 func (s *Settings) Open(ctx context.Context, needs transport.Needs) (transport.Transport, error) {
 	return s.driver().Open(ctx, needs)
 }
 
-// Examine checks that the database answers and has the tables; see [transport.Examiner].
+// Examine checks that the database is reachable and that the tables exist; see
+// [transport.Examiner].
 func (s *Settings) Examine(ctx context.Context, needs transport.Needs) error {
 	return s.driver().Examine(ctx, needs)
 }

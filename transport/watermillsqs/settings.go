@@ -1,14 +1,14 @@
-// Package watermillsqs is a transport on the SQS publisher and subscriber of watermill-aws, with FIFO
-// queues. As in Watermill, a topic is a queue. So a topic has one group: a second one would take
-// away a part of its messages.
+// Package watermillsqs is a transport for SQS FIFO queues, built on the publisher and subscriber of
+// watermill-aws. As in Watermill, a topic is a queue, so it supports only one group; a second group
+// would compete for the same messages.
 //
-// Each call sends, receives or deletes one message. Package sqs uses batches, and SNS for several
-// groups.
+// Each request sends, receives or deletes a single message. Package sqs batches requests, and
+// supports several groups through SNS.
 //
-// After a shutdown, unfinished messages return within the long poll and a second. A message that a
-// cancelled poll still receives waits for a lease.
+// After a shutdown, unfinished messages become visible again within the long poll time plus one
+// second. A message that is received by a canceled poll stays invisible until its lease expires.
 //
-// A slow or failing event blocks one of the receivers, until it moves into an inbox.
+// A slow or failing event blocks one of the receivers until it is moved into an inbox.
 package watermillsqs
 
 import (
@@ -30,34 +30,35 @@ import (
 
 const scheme = "watermill-sqs"
 
-// Settings are the configuration of the transport; see [transport.Settings]. Begin with the result
-// of [Driver]. A program sets the fields without a tag in a driver of its own.
+// Settings configures the transport; see [transport.Settings]. Start from the result of [Driver].
+// Fields without a struct tag are not available in the config file; to set them, wrap Driver in
+// your own driver function.
 type Settings struct {
 	Region       string            `config:"region,host" doc:"The AWS region. Default: the one that the AWS SDK finds."`
 	Endpoint     string            `config:"endpoint" doc:"URL of SQS, for emulators and private endpoints. Default: AWS in this region."`
 	Topics       map[string]string `config:"topics" doc:"Names of FIFO queues, by topic. Only one group may read a queue. Default: <prefix><topic>.fifo."`
 	Prefix       string            `config:"prefix" doc:"Prefix of the queues that are not listed in topics."`
 	Create       bool              `config:"create" doc:"Create missing queues. Default: a missing queue is an error."`
-	Lease        time.Duration     `config:"lease" min:"2s" max:"1h" doc:"After a process crashes, its messages stay invisible to other processes for this time, in whole seconds."`
+	Lease        time.Duration     `config:"lease" min:"2s" max:"1h" doc:"Visibility timeout, in whole seconds. After a process crashes, its messages stay invisible to other processes for this long."`
 	LongPoll     time.Duration     `config:"long_poll" min:"1s" max:"20s" doc:"How long a receive call waits for a message, in whole seconds."`
-	Receivers    int               `config:"receivers" min:"1" max:"100" doc:"Receive loops of a subscription. Each has one message at a time, also while it waits for a retry."`
-	MessageBytes int               `config:"message_bytes,size" min:"4KiB" max:"1MiB" doc:"Size of the largest message that the queues accept, including attributes."`
+	Receivers    int               `config:"receivers" min:"1" max:"100" doc:"Number of receive loops per subscription. Each one handles a single message at a time, and is blocked while that message waits for a retry."`
+	MessageBytes int               `config:"message_bytes,size" min:"4KiB" max:"1MiB" doc:"Maximum message size that the queues accept, including attributes."`
 
-	DeduplicationIDs string `config:"deduplication_ids" enum:"unique|reused" doc:"For messages of other programs without ce_id or Watermill's UUID, in all queues. With unique, the deduplication id is the event's id. With reused, each message is a new event. Default: such a message is a dead letter, unless its decoder finds an id."`
+	DeduplicationIDs string `config:"deduplication_ids" enum:"unique|reused" doc:"How to identify messages from external producers that set neither ce_id nor Watermill's UUID, in all queues. With unique, the deduplication ID is the event's ID. With reused, each message is a new event. Default: such a message is dead-lettered unless its decoder provides an ID."`
 
 	// Client is used instead of Region, Endpoint and the standard credentials of the AWS SDK.
 	Client *awssqs.Client
-	// Marshaler converts messages. It must keep their metadata, which may have more entries than the
-	// ten attributes of SQS. The transport sets the message group and the deduplication id. A
-	// message that Marshaler cannot read becomes a dead letter. Default: sqs.Marshaler.
+	// Marshaler converts messages. It must preserve their metadata, which may exceed the SQS limit
+	// of ten attributes. The transport sets the message group and the deduplication ID. A message
+	// that cannot be unmarshaled becomes a dead letter. The default is sqs.Marshaler.
 	Marshaler interface {
 		wmsqs.Marshaler
 		wmsqs.Unmarshaler
 	}
 }
 
-// Driver adds the transport to package config: URLs of the form watermill-sqs://region, and the
-// block watermill-sqs. The result is a *[Settings].
+// Driver enables the transport in the config file, either as a watermill-sqs://region URL or as a
+// watermill-sqs block. The result is a *[Settings].
 func Driver() transport.Settings {
 	return &Settings{Lease: 30 * time.Second, LongPoll: 20 * time.Second, Receivers: 8, MessageBytes: brokers.SQSMessageBytes}
 }

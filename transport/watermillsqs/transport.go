@@ -27,12 +27,12 @@ type queues struct {
 // newQueue describes the queues that the transport creates. They keep messages for 14 days.
 var newQueue = wmsqs.QueueConfigAttributes{FifoQueue: true, MessageRetentionPeriod: "1209600"}
 
-// Open does not call SQS. Queues are looked for, or created, at their first use.
+// Open does not call SQS. Queues are looked up or created on first use.
 func (s *Settings) Open(ctx context.Context, needs transport.Needs) (transport.Transport, error) {
 	return s.driver().Open(ctx, needs)
 }
 
-// Examine checks that the queues exist. It warns of each attribute that can drop, hide or reorder
+// Examine checks that the queues exist, and warns about attributes that can drop, delay or reorder
 // events. See [transport.Examiner].
 func (s *Settings) Examine(ctx context.Context, needs transport.Needs) error {
 	return s.driver().Examine(ctx, needs)

@@ -35,7 +35,7 @@ func TestStatusNamesEachTopicThatNoGroupReads(t *testing.T) {
 		}
 		got := problems(2 * time.Second)
 		for i, topic := range []string{`"fines"`, `"refunds"`} {
-			if len(got) != 2 || got[i].Kind != "unpublished" || !strings.Contains(got[i].Text, topic) || !strings.HasSuffix(got[i].Text, "under the key unread") {
+			if len(got) != 2 || got[i].Kind != "unpublished" || !strings.Contains(got[i].Text, topic) || !strings.HasSuffix(got[i].Text, "under the unread setting") {
 				t.Errorf("got %v, want a problem of %s with the remedy", got, topic)
 			}
 		}

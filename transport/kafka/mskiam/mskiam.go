@@ -1,5 +1,5 @@
-// Package mskiam logs in at Amazon MSK with an IAM role. It is a package of its own, so that other
-// programs do not link the AWS SDK.
+// Package mskiam adds IAM authentication for Amazon MSK to the Kafka transport. It is a separate
+// package so that other programs do not link the AWS SDK.
 package mskiam
 
 import (
@@ -13,8 +13,8 @@ import (
 	"github.com/seambus/seambus/transport/kafka"
 )
 
-// Driver is [kafka.Driver] with the SASL mechanism msk_iam added. Pass it instead of kafka.Driver.
-// Credentials come from the standard sources of the AWS SDK.
+// Driver is [kafka.Driver] with support for the msk_iam SASL mechanism. Pass it instead of
+// kafka.Driver. Credentials come from the AWS SDK's default credential chain.
 func Driver() transport.Settings {
 	s := kafka.Driver().(*kafka.Settings)
 	s.IAMToken = signWith(nil)
