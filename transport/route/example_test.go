@@ -1,6 +1,7 @@
 package route_test
 
 import (
+	"context"
 	"fmt"
 
 	"github.com/ThreeDotsLabs/watermill/message"
@@ -23,14 +24,15 @@ func ExampleNew() {
 	}
 	defer router.Close()
 
-	for _, topic := range []string{"orders", "payments", "clicks"} {
+	for _, topic := range []string{"orders", "clicks"} {
 		if err := router.Publisher().Publish(topic, message.NewMessage(topic+"-1", nil)); err != nil {
 			panic(err)
 		}
+		onShop, _ := shop.Lag(context.Background(), topic, "billing")
+		onAnalytics, _ := analytics.Lag(context.Background(), topic, "billing")
+		fmt.Printf("%s: %d on shop, %d on analytics\n", topic, onShop, onAnalytics)
 	}
-	fmt.Println("shop:", shop.Held())
-	fmt.Println("analytics:", analytics.Held())
 	// Output:
-	// shop: 2
-	// analytics: 1
+	// orders: 1 on shop, 0 on analytics
+	// clicks: 0 on shop, 1 on analytics
 }

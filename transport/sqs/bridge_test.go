@@ -468,7 +468,7 @@ func TestBridgeRefusesUnsuitableQueues(t *testing.T) {
 		"standard":         {"standard", "no deduplication ids"},
 		"short.fifo":       {"maxReceiveCount", "AllowNativeRedrive"},
 		"orders_one.fifo":  {"orders_one.fifo", "endless loop"},
-		"":                 {"ends in .fifo"},
+		"":                 {"followed by .fifo"},
 		"not a name.fifo":  {"not a name.fifo"},
 		"http://x/bad.fif": {"bad.fif"},
 	} {
