@@ -41,13 +41,13 @@ func TestOnlyALateAnswerToAProbeIsNoFinding(t *testing.T) {
 	t.Parallel()
 	const probe = `time=0 level=WARN msg="health check found a problem" part="transport kafka" `
 	for line, finding := range map[string]bool{
-		probe + `error="health check timed out" blocks=false`:                              false,
+		probe + `error="health check timed out" blocks=false`:                                   false,
 		probe + `error="kafka: no broker is reachable: context deadline exceeded" blocks=false`: false,
 		probe + `error="kafka: no broker is reachable: connection refused" blocks=false`:        true,
-		probe + `error="not subscribed yet: broker unavailable: no answer" blocks=false`:   false,
-		probe + `error="not subscribed yet: broker unavailable: refused" blocks=false`:     true,
-		probe + `error="the pool is full, so the check got none in time" blocks=false`:     true,
-		`time=0 level=WARN msg="publish failed" error="context deadline exceeded"`:         true,
+		probe + `error="not subscribed yet: broker unavailable: no answer" blocks=false`:        false,
+		probe + `error="not subscribed yet: broker unavailable: refused" blocks=false`:          true,
+		probe + `error="the pool is full, so the check got none in time" blocks=false`:          true,
+		`time=0 level=WARN msg="publish failed" error="context deadline exceeded"`:              true,
 	} {
 		if found := firstFinding(warning, line) != ""; found != finding {
 			t.Errorf("%s: a finding is %v, want %v", line, found, finding)
