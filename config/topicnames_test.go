@@ -46,7 +46,10 @@ func publishPatient(t *testing.T, s *config.Stack) {
 // runUntil runs the stack until the fact is true.
 func runUntil(t *testing.T, s *config.Stack, what string, fact func() bool) {
 	t.Helper()
-	noError(t, s.RunWith(t.Context(), func(context.Context) error {
+	ctx, stop := context.WithCancel(t.Context())
+	defer stop()
+	noError(t, s.RunWith(ctx, func(context.Context) error {
+		defer stop() // a shutdown; a job that ends by itself would wait for its events
 		await.Receive(t, "the start", s.Bus().Ready())
 		await.That(t, what, fact)
 		return nil
