@@ -39,13 +39,13 @@ func (c checker) checkCertificates(name string) {
 	}
 	bad := func(text, remedy string) { c.wrong(text, remedy, "databases", name, "url") }
 	if db.logins.registerTLS == nil && c.in().kit == nil {
-		bad("names certificate files, which this program cannot give to the driver", "pass config.WithMySQLCertificates(mysql.RegisterTLSConfig) to config.Load")
+		bad("specifies certificate files, which this program cannot pass to the driver", "pass config.WithMySQLCertificates(mysql.RegisterTLSConfig) to config.Load")
 	}
 	if (files[1] == "") != (files[2] == "") {
 		bad("has only one of sslcert and sslkey", "set both")
 	}
 	if mode := db.URL.value("tls"); db.URL.has("tls") && mode != "true" {
-		bad("has certificate files and tls="+file.Shown(mode), "leave tls out")
+		bad("has certificate files and tls="+file.Shown(mode), "remove tls")
 	}
 }
 

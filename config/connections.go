@@ -114,11 +114,11 @@ func (u *poolUsage) judge(c *Config, subs []transport.Subscription) (problems, w
 		switch {
 		case p.size == 0:
 		case p.size == 1 && c.asksToListen(p) && !p.hidden && !p.inURL: // the remedy names max_open; other sizes get the warning
-			problems = append(problems, c.problem("is 1, and that connection waits for new rows all the time",
+			problems = append(problems, c.problem("is 1, and that connection is permanently used to listen for new rows",
 				"set it to 2 or more", "databases", p.database, "max_open"))
 		case p.size < d.Size():
 			warnings = append(warnings, c.problem(
-				fmt.Sprintf("the pool's size is %d, and listeners and subscriptions keep %d connections, so slow handlers can stop other work", p.size, d.Kept()),
+				fmt.Sprintf("the pool's size is %d, and listeners and subscriptions reserve %d connections, so slow handlers can block other work", p.size, d.Kept()),
 				fmt.Sprintf("raise %s to %d", p.setting(), d.Size()), p.path()...))
 		}
 	}
@@ -169,6 +169,6 @@ func (s *Stack) warnOfSmallPools() {
 	}
 	_, warnings := s.usage.judge(s.config, subs)
 	for _, w := range warnings {
-		s.Logger().Warn("pool of connections is too small", "problem", w.String())
+		s.Logger().Warn("connection pool is too small", "problem", w.String())
 	}
 }

@@ -107,7 +107,7 @@ func (internals) Plan(ctx context.Context, cfg *Config) (map[string][]transport.
 func (x *examination) plan(ctx context.Context, b namedTransport) ([]transport.Resource, error) {
 	planner := b.settings().Planner()
 	if planner == nil {
-		return nil, fmt.Errorf("the driver of %s cannot tell what it would create: use the broker's own tools", b.Settings.Scheme())
+		return nil, fmt.Errorf("the driver of %s cannot report what it would create: use the broker's own tools", b.Settings.Scheme())
 	}
 	needs := x.needsToCreate(b)
 	var opened []*sql.DB

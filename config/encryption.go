@@ -44,7 +44,7 @@ func (c *Config) leaveOutOfTest(topic string) {
 func (c checker) checkEncryption() {
 	for topic, e := range c.Encryption {
 		if topicnames.Check("topic", topic) != nil {
-			c.wrong("does not name a topic", "write up to 30 lower-case letters, digits and -"+otherNames, "encryption", topic)
+			c.wrong("is not a valid topic name", "write up to 30 lower-case letters, digits and -"+otherNames, "encryption", topic)
 		}
 		path := []string{"encryption", topic, "keys"}
 		if c.in().file.Has(path...) && (e.Keys == "" || isKey(e.Keys)) { // errors quote the directory

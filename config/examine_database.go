@@ -34,7 +34,7 @@ func (x *examination) server(ctx context.Context, name string, path []string) er
 		return err
 	}
 	if pool == nil {
-		x.fine(settings.URL.String()+" will be created at the start", path...)
+		x.fine(settings.URL.String()+" will be created at startup", path...)
 		return nil
 	}
 	if opened {
@@ -117,7 +117,7 @@ func (x *examination) messagesFit(room dbschema.Room, name string) {
 		limit = max(limit, b.settings().Capabilities().Limits.MessageBytes)
 	}
 	if room.Statement > 0 && len(x.config.stores(name)) > 0 && limit > room.Statement {
-		x.wrong(fmt.Errorf("max_allowed_packet is %d bytes, the transport's messages may have %d: raise it on the server", room.Statement, limit),
+		x.wrong(fmt.Errorf("max_allowed_packet is %d bytes, but the transport's messages may be up to %d: raise it on the server", room.Statement, limit),
 			"databases", name)
 	}
 }
@@ -126,7 +126,7 @@ func (x *examination) messagesFit(room dbschema.Room, name string) {
 func (x *examination) handlersFit(ctx context.Context, d dialect.Dialect, db *sql.DB, name string) {
 	limits, err := dbschema.Of(d).TimeLimits(ctx, db)
 	if err != nil {
-		x.warn("it is unknown whether the server ends the transactions of slow handlers: "+err.Error(), "", "databases", name)
+		x.warn("it is unknown whether the server aborts the transactions of slow handlers: "+err.Error(), "", "databases", name)
 	}
 	timeout, key := x.config.longestTimeout()
 	for _, l := range limits {
@@ -221,7 +221,7 @@ func (x *examination) poolFits(p poolSize, room dbschema.Room) {
 	switch {
 	case room.Connections == 0:
 	case p.size == 0:
-		x.warn("the pool has no limit of connections, and "+allowed, "set one with db.SetMaxOpenConns", p.path()...)
+		x.warn("the pool has no connection limit, and "+allowed, "set one with db.SetMaxOpenConns", p.path()...)
 	case p.size > room.Connections && !p.programs:
 		x.wrong(fmt.Errorf("%d connections are more than the %d that the server allows for all its clients", p.size, room.Connections), p.path()...)
 	case 2*p.size > room.ForUser:

@@ -25,7 +25,7 @@ func (x *examination) schedules(now time.Time) {
 		case s.Off || err == nil && rule.String() == recurrence.Off:
 			x.fine("is off", "schedules", name)
 		case s.Cron == "":
-			x.fine("has the rule of the program, which logs the next times at its start", "schedules", name)
+			x.fine("uses the program's rule; the program logs the next run times at startup", "schedules", name)
 		case zone == nil:
 			x.fine("is due "+rule.Preview(now)+", if the program's zone is UTC", "schedules", name)
 		default:

@@ -25,24 +25,24 @@ func (c checker) checkIAM(name string) {
 	db := c.Databases[name]
 	bad := func(key, text, remedy string) { c.wrong(text, remedy, "databases", name, key) }
 	if db.Auth != rdsIAM && db.Region != "" {
-		bad("region", "has no effect", "add auth: rds_iam, or leave it out")
+		bad("region", "has no effect", "add auth: rds_iam, or remove it")
 	}
 	l := db.URL
 	if db.Auth != rdsIAM || l.Scheme == "" || c.in().databases[name] != nil {
 		return
 	}
 	if l.Scheme == sqliteScheme {
-		bad("auth", "is rds_iam, but the database is SQLite", "leave it out")
+		bad("auth", "is rds_iam, but the database is SQLite", "remove it")
 		return
 	}
 	if db.logins.token == nil && c.in().kit == nil {
 		bad("auth", "is rds_iam, which this program does not include", "pass config.WithRDSIAM(rdsiam.Tokens(nil)) to config.Load")
 	}
 	if l.user == "" || l.Host == "" || strings.Contains(l.Host, ",") || l.has("host", "port", "user") {
-		bad("url", "must name one user and one host for rds_iam", "write "+l.Scheme+"://user@host:port/name")
+		bad("url", "must specify one user and one host for rds_iam", "write "+l.Scheme+"://user@host:port/name")
 	}
 	if l.password.Reveal() != "" || l.has("password") {
-		bad("url", "has a password, which rds_iam does not use", "leave it out")
+		bad("url", "has a password, which rds_iam does not use", "remove it")
 	}
 	unencrypted := map[string][]string{
 		"sslmode": {"", "disable", "allow", "prefer"}, "tls": {"", "false", "0", "preferred"}, "allowFallbackToPlaintext": {"true", "1"},
@@ -50,7 +50,7 @@ func (c checker) checkIAM(name string) {
 	for _, parameter := range slices.Sorted(maps.Keys(unencrypted)) {
 		for _, value := range l.values(parameter) {
 			if slices.Contains(unencrypted[parameter], strings.ToLower(value)) {
-				bad("url", fmt.Sprintf("has %s=%s, so the token could be sent without TLS", parameter, value), "leave the parameter out")
+				bad("url", fmt.Sprintf("has %s=%s, so the token could be sent without TLS", parameter, value), "remove the parameter")
 			}
 		}
 	}

@@ -107,7 +107,7 @@ func (c *Config) notInKit() (notes []Problem) {
 	}
 	for _, name := range slices.Sorted(maps.Keys(c.Outboxes)) {
 		note(!c.Outboxes[name].relays(), "the kit runs the relay, in place of the other program", "", "outboxes", name, "relay")
-		note(c.Outboxes[name].Retention != nil, "also ends the time in which Kit.Recorded lists an event", "", "outboxes", name, "retention")
+		note(c.Outboxes[name].Retention != nil, "also limits how long Kit.Recorded lists an event", "", "outboxes", name, "retention")
 	}
 	if c.Inbox != nil && c.in().kit.SQLite {
 		const text, remedy = "SQLite runs one transaction at a time", "for transactions that overlap, pass bustest.WithDatabase"

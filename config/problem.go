@@ -167,7 +167,7 @@ func (c *Config) failed(err error, path ...string) Problem {
 // repeat the address, the user, and the cause for each try.
 func (l Link) unreached(err error) error {
 	if password.IsHidden(err) {
-		return fmt.Errorf("%s gives no connection: %w", l, err)
+		return fmt.Errorf("%s: cannot get a connection: %w", l, err)
 	}
 	cause := err
 	if refusal, ok := errors.AsType[interface {
@@ -177,12 +177,12 @@ func (l Link) unreached(err error) error {
 		cause = refusal
 	} else if network, ok := errors.AsType[*net.OpError](err); ok && network.Op == "dial" {
 		text := strings.TrimPrefix(network.Err.Error(), "connect: ")
-		return errtext.Reworded(fmt.Sprintf("%s does not answer: %s: check the address, and that the server runs", l, text), err)
+		return errtext.Reworded(fmt.Sprintf("%s does not answer: %s: check the address, and that the server is running", l, text), err)
 	}
-	text := fmt.Sprintf("%s gives no connection: %s", l, cause)
+	text := fmt.Sprintf("%s: cannot get a connection: %s", l, cause)
 	switch {
 	case dialect.TroubleOf(err).RefusesLogin():
-		text = fmt.Sprintf("%s refuses the login: %s: check the user, its password and its permissions", l, cause)
+		text = fmt.Sprintf("%s refuses the login: %s: check the user, its password and its privileges", l, cause)
 	case serverError.MatchString(cause.Error()):
 		text = fmt.Sprintf("%s answers with an error: %s", l, cause)
 	case isSilence(err):

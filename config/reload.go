@@ -40,7 +40,7 @@ func (in *inner) reloadLink(l Link, text string, trusted bool, key string) func(
 			return l, err
 		}
 		if fresh.Scheme != l.Scheme || fresh.Host != l.Host || fresh.Name != l.Name {
-			return l, errors.New("names another server or database now: restart the program to use it")
+			return l, errors.New("now specifies another server or database: restart the program to use it")
 		}
 		credential := func(name string) bool { return password.IsSecret(name) || name == "user" }
 		credentials := fresh.without(func(name string) bool { return !credential(name) })
@@ -64,7 +64,7 @@ func (c *Config) reloadTransport(b namedTransport) func() transport.Settings {
 		case len(problems) > 0:
 			return nil, sorted(in.name, problemsOf(problems))
 		case t.Name != b.Name:
-			return nil, errors.New("names another transport now: restart the program to use it")
+			return nil, errors.New("now specifies another transport: restart the program to use it")
 		}
 		return t.Settings, nil
 	})

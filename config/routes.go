@@ -113,7 +113,7 @@ func (c checker) checkRoutes() {
 			c.wrong("is not a topic name", "write up to 75 letters, digits, . _ and -", "topics", topic)
 		}
 		if t.Force {
-			c.warn("turns off the checks of a change of broker", "remove it after one deployment", "topics", topic, "force")
+			c.warn("disables the broker migration checks", "remove it after one deployment", "topics", topic, "force")
 		}
 		for _, e := range broker.Route(t).Check(caps) {
 			if c.in().file.Has("topics", topic, e.Key) && !c.hidesDefaultName() { // a missing key is reported elsewhere

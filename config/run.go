@@ -88,7 +88,7 @@ func (s *Stack) checkRegistered() error {
 	return nil
 }
 
-const inboxRemedy = "add inbox: {}; if the handlers may get an event twice, write inbox: none"
+const inboxRemedy = "add inbox: {}; if the handlers may receive an event twice, write inbox: none"
 
 // omitsInbox reports whether the configuration neither has an inbox nor asks for none.
 func (c *Config) omitsInbox() bool { return !c.in().file.Has("inbox") }

@@ -74,7 +74,7 @@ func (s *Stack) attempt(ctx context.Context, b namedTransport, found func(string
 	all := fresh.brokers()
 	i := slices.IndexFunc(all, func(now namedTransport) bool { return now.name == b.name && now.Name == b.Name })
 	if i < 0 {
-		return nil, errors.New("the configuration names another transport now: restart the program to use it")
+		return nil, errors.New("the configuration now specifies another transport: restart the program to use it")
 	}
 	t, err := s.openTransport(ctx, all[i], found)
 	if err != nil {

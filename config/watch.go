@@ -15,17 +15,17 @@ func (c checker) addWatched() {
 		return
 	}
 	if c.Inbox == nil {
-		c.wrong("needs a database, through which each process gets the events", "add the key inbox", "watch")
+		c.wrong("requires a database, through which each process receives the events", "add the inbox setting", "watch")
 	}
 	if c.Service == "" {
-		c.wrong("needs the name of the service, because each service has its own group", "add the key service", "watch")
+		c.wrong("requires the service name, because each service has its own group", "add the service setting", "watch")
 	}
 	if c.Subscriptions == nil {
 		c.Subscriptions = make(map[string]Subscription)
 	}
 	for _, topic := range c.Watch {
 		if topicnames.Check("topic", topic) != nil {
-			c.wrong(file.Shown(topic)+" does not name a topic", "write up to 30 lower-case letters, digits and -"+otherNames, "watch")
+			c.wrong(file.Shown(topic)+" is not a valid topic name", "write up to 30 lower-case letters, digits and -"+otherNames, "watch")
 			continue
 		}
 		name := topic + "/" + watchstore.Group(c.Service)

@@ -144,14 +144,14 @@ func (p *confirmPage) try(ctx context.Context) (err error) {
 func (c *console) act(q *request) error {
 	seal, why := q.PostFormValue("seal"), strings.TrimSpace(q.PostFormValue("why"))
 	if seal == "" {
-		return wrong("The form is not that of a confirmation. Choose the letters in a list first.")
+		return wrong("The confirmation form is invalid. Select the dead letters in a list first.")
 	}
 	if why == "" {
-		return wrong("Enter a reason. The audit keeps it for your colleagues.")
+		return wrong("Enter a reason. It is recorded in the audit log.")
 	}
 	rate, err := q.whole("rate")
 	if err != nil || rate == 0 || rate > maxRate {
-		return wrong("The rate must be 1 to %d a second.", maxRate)
+		return wrong("The rate must be 1 to %d per second.", maxRate)
 	}
 	ch, err := q.choice(seal)
 	if errors.Is(err, inbox.ErrChanged) {

@@ -37,7 +37,7 @@ const watchedClosely = time.Minute
 func (c *console) job(q *request) error {
 	j := c.jobs.find(q.FormValue("id"))
 	if j == nil {
-		return missing("The console no longer knows this redrive or discard. The audit shows what was changed.")
+		return missing("The console no longer knows this redrive or discard. The audit log shows what was changed.")
 	}
 	p := jobPage{job: j, Now: j.progress()}
 	if j.Action == "redrive" {

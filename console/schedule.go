@@ -64,7 +64,7 @@ func (c *console) runSchedule(q *request) error {
 	}
 	o := schedules.Order{By: q.user.Name, Why: strings.TrimSpace(q.PostFormValue("why")), Seen: new(q.PostFormValue("seen"))}
 	if o.Why == "" {
-		return wrong("Enter a reason. The audit keeps it for your colleagues.")
+		return wrong("Enter a reason. It is recorded in the audit log.")
 	}
 	_, repeated, err := s.Run(q.Context(), o)
 	if errors.Is(err, schedules.ErrOff) {

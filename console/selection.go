@@ -28,8 +28,8 @@ type eventKind struct {
 var kinds = map[string]eventKind{
 	inbox.StateDead:      {"Dead letters", "dead letter", true},
 	inbox.StateStale:     {"Stale events", "stale event", true},
-	inbox.StateDiscarded: {"Discarded letters", "discarded letter", false},
-	inbox.StateHeld:      {"Events that wait behind others", "held event", false},
+	inbox.StateDiscarded: {"Discarded dead letters", "discarded dead letter", false},
+	inbox.StateHeld:      {"Blocked events", "blocked event", false},
 	inbox.StateWaiting:   {"Waiting events", "waiting event", false},
 }
 
@@ -83,18 +83,18 @@ func (q *request) selection() (sel selection, err error) {
 	}
 	if text := strings.TrimSpace(q.FormValue("first")); text != "" {
 		if sel.First, err = strconv.Atoi(text); err != nil || sel.First < 1 {
-			return sel, wrong("first is %.40q, want a number from 1. Leave it empty for all letters.", text)
+			return sel, wrong("first is %.40q, want a number from 1. Leave it empty for all dead letters.", text)
 		}
 	}
 	for _, text := range q.Form["n"] {
 		n, err := strconv.ParseInt(text, 10, 64)
 		if err != nil || n <= 0 {
-			return sel, wrong("%.40q is not the number of a letter.", text)
+			return sel, wrong("%.40q is not the number of a dead letter.", text)
 		}
 		sel.Ticked = append(sel.Ticked, n)
 	}
 	if sel.Ticked = slices.Compact(slices.Sorted(slices.Values(sel.Ticked))); len(sel.Ticked) > maxTicked {
-		return sel, wrong("You have ticked %d letters, and at most %d are possible. Narrow the list instead.", len(sel.Ticked), maxTicked)
+		return sel, wrong("You have selected %d dead letters, but the limit is %d. Filter the list instead.", len(sel.Ticked), maxTicked)
 	}
 	return sel, nil
 }
@@ -105,10 +105,10 @@ func (q *request) chosen() (sel selection, err error) {
 		return sel, err
 	}
 	if sel.First > 0 && len(sel.Ticked) > 0 {
-		return sel, wrong("You have ticked letters, and also entered a number of first ones. Choose one of the two.")
+		return sel, wrong("You have selected dead letters, and also entered how many to take from the top. Choose one of the two.")
 	}
 	if sel.First > 0 && sel.Filter.State == inbox.StateStale {
-		return sel, wrong("The first stale events may not be those with the lowest versions. Narrow the list to a key instead.")
+		return sel, wrong("The first stale events may not be those with the lowest versions. Filter the list by key instead.")
 	}
 	sel.Service, err = q.inbox()
 	return sel, err

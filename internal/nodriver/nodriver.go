@@ -12,7 +12,7 @@ import (
 )
 
 // Remedy says how the command gets a driver.
-const Remedy = "build the command with the driver, see docs/reference/watermill.md#commands"
+const Remedy = "build the CLI with the driver, see docs/reference/watermill.md#commands"
 
 // Driver makes package config return [Settings] for each transport that no other driver reads,
 // unless its name looks misspelled.

@@ -67,7 +67,7 @@ func (d *decoder) is(n *node, want kind, key, remedy string) bool {
 }
 
 func (d *decoder) block(n *node, v reflect.Value, key string) {
-	if !d.is(n, mapping, key, "write its keys below it") {
+	if !d.is(n, mapping, key, "write its settings below it") {
 		return
 	}
 	before, all := len(d.Problems), fields(v.Type())
@@ -120,11 +120,11 @@ func (d *decoder) onOrOff(n *node, parent reflect.Value, key string, f field) {
 		}
 		return
 	case ofTransport:
-		d.bad(n.at, key, Shown(n.text)+" is a single value", "write its keys below it, or true or false")
+		d.bad(n.at, key, Shown(n.text)+" is a single value", "write its settings below it, or true or false")
 	case f.is("none"):
-		d.bad(n.at, key, Shown(n.text)+" is a single value", "write its keys below it, or none")
+		d.bad(n.at, key, Shown(n.text)+" is a single value", "write its settings below it, or none")
 	default:
-		d.bad(n.at, key, Shown(n.text)+" is a single value", "write its keys below it")
+		d.bad(n.at, key, Shown(n.text)+" is a single value", "write its settings below it")
 	}
 	v.Set(reflect.New(f.typ.Elem())) // so that later checks know that it exists
 }
@@ -238,7 +238,7 @@ func (d *decoder) scalar(n *node, v reflect.Value, key string, f field) {
 func (d *decoder) loginInHost(n *node, text, key string, f field) bool {
 	found := f.is("host") && password.MayBeIn(text)
 	if found {
-		d.bad(n.at, key, "is not host:port", "write the user and the password into their own keys")
+		d.bad(n.at, key, "is not host:port", "put the user and the password in their own settings")
 	}
 	return found
 }

@@ -64,7 +64,7 @@ func (d *decoder) document() *yaml.Node {
 		return empty
 	}
 	if left := (room{maxNodes, MaxBytes}); !left.take(root) {
-		d.badLine(0, "", "is too large", fmt.Sprintf("at most %d keys and values with 1 MiB are read, and an alias counts as all that it stands for", maxNodes))
+		d.badLine(0, "", "is too large", fmt.Sprintf("the limit is %d keys and values and 1 MiB in total, with aliases expanded", maxNodes))
 		return empty
 	}
 	return d.plain(root, "", 0)
@@ -155,7 +155,7 @@ func (d *decoder) badSyntax(err error) {
 		d.badLine(1+bytes.Count(d.source.Text[:at[0]], []byte("\n")), "", "is indented with a tab", "use spaces")
 	}
 	if line := unquotedReference(string(d.source.Text)); line > 0 {
-		d.badLine(line, "", "has a reference without quotes inside { } or [ ], where YAML takes its braces for a mapping",
+		d.badLine(line, "", "has an unquoted reference inside { } or [ ], where YAML parses its braces as a mapping",
 			`put the value in quotes, as in {url: "${env:NAME}"}`)
 		return
 	}
@@ -222,7 +222,7 @@ func unquotedRules(file, text string) (problems []Problem) {
 		for _, pattern := range []*regexp.Regexp{ruleWithSign, ruleWithComma} {
 			if m := pattern.FindStringSubmatch(line); m != nil {
 				problems = append(problems, Problem{
-					Where: file, Line: i + 1, Text: "has a cron rule without quotes, in which *, @ or a comma has a meaning for YAML",
+					Where: file, Line: i + 1, Text: "has an unquoted cron rule, in which *, @ or a comma is YAML syntax",
 					Remedy: fmt.Sprintf("write cron: %.255q", m[1]),
 				})
 			}

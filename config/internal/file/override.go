@@ -53,7 +53,7 @@ func (d *decoder) apply(root *node, flags []string) {
 		if path := strings.Split(key, "."); ok && !slices.Contains(path, "") {
 			all = append(all, override{path, &node{kind: scalar, text: value, at: at}})
 		} else {
-			d.bad(at, "", "is not key=value", "write dots between the parts of the key")
+			d.bad(at, "", "is not key=value", "write dots between the parts of the setting's name")
 		}
 	}
 	for _, o := range all {

@@ -78,7 +78,7 @@ func Nearest(name string, names []string) string {
 	case best != "":
 		return fmt.Sprintf("did you mean %q?", best)
 	case len(names) == 0:
-		return "leave it out"
+		return "remove it"
 	default:
 		return "use one of " + strings.Join(names, ", ")
 	}

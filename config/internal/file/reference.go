@@ -81,7 +81,8 @@ func (r *Resolver) follow(ref string) (string, error) {
 			return v, nil
 		}
 		if variable, _, hasDefault := strings.Cut(name, ":"); hasDefault { // the default may be a secret
-			return "", fmt.Errorf("gives the environment variable %s a default as a shell does, which a reference cannot have: write ${env:%[1]s}, and set the variable", variable)
+			return "", fmt.Errorf("specifies a shell-style default for the environment variable %s, which "+
+				"is not supported: write ${env:%[1]s}, and set the variable", variable)
 		}
 		return "", fmt.Errorf("%w the environment variable %s, which is not set: set it", input.ErrReference, name)
 	case "file":

@@ -53,7 +53,7 @@ func (d *decoder) transport(n *node, key string) (t Transport) {
 	switch n.kind {
 	case mapping:
 		if len(n.keys) != 1 {
-			d.bad(n.at, key, fmt.Sprintf("names %d transports", len(n.keys)), "name one, with its settings below it")
+			d.bad(n.at, key, fmt.Sprintf("specifies %d transports", len(n.keys)), "specify one, with its settings below it")
 			return t
 		}
 	case scalar:
@@ -231,7 +231,7 @@ func (d *decoder) blockOf(whole string, p parts, key string, at origin) *node {
 		switch {
 		case part.text == "" || part.flag == "path" && part.text == "/":
 		case !ok:
-			d.bad(at, key, fmt.Sprintf("has a %s, but %s:// uses none", part.flag, p.scheme), "leave it out")
+			d.bad(at, key, fmt.Sprintf("has a %s, but %s:// uses none", part.flag, p.scheme), "remove it")
 		default:
 			block.set(path, &node{kind: scalar, text: part.text, at: at})
 		}
@@ -242,7 +242,7 @@ func (d *decoder) blockOf(whole string, p parts, key string, at origin) *node {
 			at.doubtfulURL = key
 		}
 		if path := strings.Split(q.name, "."); slices.Contains(path, "") {
-			d.bad(at, key, "has a parameter without a name", "leave it out")
+			d.bad(at, key, "has a parameter without a name", "remove it")
 		} else if block.lookup(path) != nil {
 			d.bad(at, join(key, Printable(q.name)), "appears twice", "keep one")
 		} else {

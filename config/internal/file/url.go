@@ -91,7 +91,7 @@ func takeApart(text string, decode bool) (parts, error) {
 		p.query = append(p.query, pair{back(name), back(value)})
 	}
 	if errors.Join(errs...) != nil {
-		return parts{}, errors.New("is a URL with a wrong escape")
+		return parts{}, errors.New("is a URL with an invalid escape sequence")
 	}
 	return p, nil
 }

@@ -14,11 +14,11 @@ import (
 // unknown reports a variable that sets no key. If its name looks like a misspelt key, this is an
 // error. Otherwise the variable may belong to the program, so this is only a warning.
 func (d *decoder) unknown(rest string, root *node) {
-	remedy := "use the name of a key, for example SEAMBUS_OUTBOXES_DEFAULT_RETENTION"
+	remedy := "use the name of a setting, for example SEAMBUS_OUTBOXES_DEFAULT_RETENTION"
 	if name := closest(rest, d.keys(d.typ, root, false, false)); name != "" {
 		remedy = "did you mean " + envPrefix + name + "?"
 	}
-	p := Problem{Where: envPrefix + rest, Text: "is not a key of the configuration", Remedy: remedy}
+	p := Problem{Where: envPrefix + rest, Text: "is not a known setting", Remedy: remedy}
 	if d.meant(rest) {
 		d.report(p)
 	} else if !d.source.Lenient || !ofTransport(rest) {
@@ -110,7 +110,7 @@ func (d *decoder) withoutSlips(all []override, root *node, flags []string) []ove
 		meant := slices.Clone(o.path)
 		meant[1] = names.keys[i].name
 		d.report(Problem{
-			Where: o.value.at.where, Text: fmt.Sprintf("names %q, which is not in the file", o.path[1]),
+			Where: o.value.at.where, Text: fmt.Sprintf("refers to %q, which is not in the file", o.path[1]),
 			Remedy: "did you mean " + envPrefix + variable(meant...) + "?",
 		})
 		return true

@@ -36,5 +36,5 @@ func logUnknown(log *slog.Logger, u topicnames.Unknown) {
 		attrs = append(attrs, "similar_topic", u.Similar)
 	}
 	attrs = append(attrs, "remedy", "correct the name, unless the entry is for another program")
-	log.Log(context.Background(), level, "setting names no topic of this program", attrs...)
+	log.Log(context.Background(), level, "setting refers to a topic that this program does not use", attrs...)
 }

@@ -11,7 +11,7 @@ import (
 // forgotten to run its App, or to give the outbox to the bus.
 func LogUnrelayed(log *slog.Logger, outbox string) {
 	log.Warn("events wait in an outbox without a relay", "outbox", outbox,
-		"remedy", "after seambus.Open, call app.Serve or app.Run; otherwise give the outbox to bus.WithOutbox, or call its Run")
+		"remedy", "after seambus.Open, call app.Serve or app.Run; otherwise pass the outbox to bus.WithOutbox, or call its Run")
 }
 
 type listener struct {

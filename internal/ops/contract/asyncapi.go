@@ -140,7 +140,7 @@ func message(wire string, t Type, pointer string) object {
 		header.CorrelationID: text, header.CausationID: text,
 	}
 	if t.Key != "" {
-		headers[event.MetaPartitionKey] = object{"type": "string", "description": "Events with the same key keep their order. Format: " + t.Key}
+		headers[event.MetaPartitionKey] = object{"type": "string", "description": "Events with the same key are delivered in order. Format: " + t.Key}
 	}
 	if t.SchemaVersion != "" {
 		headers[header.SchemaVersion] = object{"type": "string", "const": t.SchemaVersion}

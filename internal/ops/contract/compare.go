@@ -81,7 +81,7 @@ func Compare(before, after *Contract) []Change {
 	for _, wire := range slices.Sorted(maps.Keys(after.Types)) {
 		if _, ok := before.Types[wire]; !ok {
 			c.change.Type, c.change.Field = wire, ""
-			c.add(ConsumersFirst, "type added", "in consumers that do not know the type its events become dead letters, unless they ignore unknown types", "")
+			c.add(ConsumersFirst, "type added", "consumers that do not know the type dead-letter its events, unless they ignore unknown types", "")
 		}
 	}
 	return c.changes
@@ -101,7 +101,7 @@ func (c *comparison) add(first First, text, reason, remedy string) {
 func (c *comparison) types(before, after Type) {
 	if before.Key != after.Key {
 		c.add(NeverSafe, fmt.Sprintf("key changed from %s to %s", keyText(before.Key), keyText(after.Key)),
-			"events recorded before and after the change have different keys and may overtake each other",
+			"events recorded before and after the change have different keys and may be handled out of order",
 			"Keep PartitionKey as it was, or start a new topic. If it still returns the same keys, write the new text to the contract file")
 	}
 	if before.ContentType != after.ContentType {
@@ -134,7 +134,7 @@ func (c *comparison) versions(before, after Type) {
 		c.oldType(version, before.Schema, after.Upgrades[version])
 	case len(after.Upgrades) > 0:
 		c.change.Field = ""
-		c.add(NeverSafe, "no upgrade of "+versionText(version), "a type with upgrades refuses events of other versions, so those in transit become dead letters",
+		c.add(NeverSafe, "no upgrade of "+versionText(version), "a type with upgrades rejects events of other versions, so those in transit become dead letters",
 			"Add an upgrade from this version with Topic.WithUpgrades")
 	default: // consumers ignore the version
 		known := len(c.changes)
@@ -147,7 +147,7 @@ func (c *comparison) versions(before, after Type) {
 	}
 	c.change.Field = ""
 	c.add(ConsumersFirst, fmt.Sprintf("schema version changed from %q to %q", version, after.SchemaVersion),
-		"deployed consumers that have upgrades refuse the new version, and the others decode it into the type that they have", "")
+		"deployed consumers with upgrades reject the new version, and the others decode it into their current type", "")
 }
 
 func mediaType(t Type) string { return cmp.Or(t.ContentType, "application/json") }
@@ -413,7 +413,7 @@ func (c *comparison) texts(before, after *jsonschema.Schema, path string) {
 	switch {
 	case was == is:
 	case is == "" && (was == "base64" || was == "string"):
-		c.add(NeverSafe, "the text is not encoded any more", "new consumers get the text of events in transit in base64 or with quotation marks",
+		c.add(NeverSafe, "the text is not encoded any more", "new consumers receive the text of events in transit in base64 or with quotation marks",
 			"Keep the type, or give the event a new schema version with an upgrade")
 	case was == "":
 		c.add(NeverSafe, fmt.Sprintf("only text of the format %s is allowed now", is), "new consumers cannot decode events in transit that have other text",

@@ -47,7 +47,7 @@ func Read(r io.Reader) (*Contract, error) {
 }
 
 func checkExtent(e input.Extent) error {
-	const remedy = "use flatter events, or divide the topic"
+	const remedy = "use flatter events, or split the topic"
 	switch {
 	case e.Depth > maxDepth:
 		return fmt.Errorf("the file is nested %d levels deep, want at most %d: %s", e.Depth, maxDepth, remedy)

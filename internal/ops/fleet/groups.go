@@ -44,9 +44,9 @@ func TopicsOf(ctx context.Context, in *inbox.Inbox, declared []transport.Subscri
 	topics = slices.Compact(topics)
 	switch nearest := spelling.Nearest(group, groups); {
 	case len(topics) == 0 && nearest != "":
-		return nil, UnknownError(fmt.Sprintf("the service knows no group %q (did you mean %q?)", group, nearest))
+		return nil, UnknownError(fmt.Sprintf("the service has no group %q (did you mean %q?)", group, nearest))
 	case len(topics) == 0:
-		return nil, UnknownError(fmt.Sprintf("the service knows no group %q: check the name, and whether the group belongs to another service", group))
+		return nil, UnknownError(fmt.Sprintf("the service has no group %q: check the name, and whether the group belongs to another service", group))
 	case topic == "":
 		return topics, nil
 	case !slices.Contains(topics, topic):

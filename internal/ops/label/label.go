@@ -17,16 +17,16 @@ import (
 var (
 	problems = map[string]string{
 		"dead":        "has dead letters",
-		"hung":        "a call hangs",
+		"hung":        "handler hangs",
 		"silent":      "a process is silent",
 		"stale":       "has stale events",
 		"missing":     "events missing",
 		"refused":     "events refused",
 		"unpublished": "events not published",
 		"overdue":     "schedule overdue",
-		"ahead":       "schedule stands still",
+		"ahead":       "schedule suspended",
 		"unchecked":   "not fully checked",
-		"retrying":    "events wait in the inbox",
+		"retrying":    "events waiting in the inbox",
 		"unreachable": "cannot be checked",
 		"unverified":  "losses unknown",
 		"divided":     "shares its events with another service",
@@ -42,14 +42,14 @@ var (
 	// stored has the answers for [fate.Stored], by the event's state in the inbox.
 	stored = map[string]struct{ word, text string }{
 		inbox.StateDead:  {"dead letter", "not handled: redrive or discard it"},
-		inbox.StateHeld:  {"blocked event", "not handled: it waits behind other events"},
-		inbox.StateStale: {"stale event", "not handled: it came after a later version of its key"},
+		inbox.StateHeld:  {"blocked event", "not handled: it is waiting behind other events"},
+		inbox.StateStale: {"stale event", "not handled: it arrived after a later version of its key"},
 	}
 	steps = map[string]string{
 		trail.Dead:    "dead letter",
 		trail.Stale:   "stale event",
 		trail.Stopped: "attempts ended",
-		trail.Dropped: "copy dropped",
+		trail.Dropped: "duplicate dropped",
 	}
 	instances = map[sagastore.Status]string{
 		sagastore.Waiting: "not started",

@@ -77,13 +77,12 @@ func (s *Schedule) requested(ctx context.Context) (h History, _ error) {
 		o := Occurrence{Time: n.Time, By: n.By, Why: n.Why, ID: n.ID}
 		switch {
 		case n.ID != h.Seen:
-			o.Text = "No event is known. The request has expired, or the event is older than the retentions."
+			o.Text = "No event is known. The request has expired, or the event is older than the retention periods."
 		case latest.Recorded():
-			o.Text = "The event was recorded, and is older than the retentions."
+			o.Text = "The event was recorded, and is older than the retention periods."
 		case latest.Waits():
 			o.Waits = true
-			o.Text = fmt.Sprintf("Waits for a process of %q that has the schedule turned on. Such a process needs a few seconds. "+
-				"The request expires at %s.", s.Source, latest.At.Add(outboxstore.RunExpiry).UTC().Format(time.RFC3339))
+			o.Text = fmt.Sprintf("Waiting for a process of %q that has the schedule enabled, which takes a few seconds. The request expires at %s.", s.Source, latest.At.Add(outboxstore.RunExpiry).UTC().Format(time.RFC3339))
 		default:
 			o.Text = "Expired without an event: no process has served the request within an hour."
 		}

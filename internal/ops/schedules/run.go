@@ -40,7 +40,7 @@ type Order struct {
 func (s *Schedule) Run(ctx context.Context, o Order) (id string, repeated bool, err error) {
 	switch {
 	case !dialect.Signed(o.By, o.Why):
-		err = fmt.Errorf("by is %q and why is %q: both are required for the audit", o.By, o.Why)
+		err = fmt.Errorf("by is %q and why is %q: both are required for the audit log", o.By, o.Why)
 	case s.Off():
 		err = ErrOff
 	default:

@@ -62,5 +62,5 @@ func Named(all []Schedule, name string) ([]Schedule, error) {
 	case len(names) > 0:
 		return nil, fmt.Errorf("%w: %.60q; choose from: %s", ErrUnknown, name, strings.Join(slices.Compact(names), ", "))
 	}
-	return nil, fmt.Errorf("%w: %.60q; a schedule is known from the first start of a process that has it", ErrUnknown, name)
+	return nil, fmt.Errorf("%w: %.60q; a schedule is listed once a process that declares it has started", ErrUnknown, name)
 }

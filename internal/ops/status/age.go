@@ -44,14 +44,18 @@ const (
 
 // Why an age is unknown.
 const (
-	noInbox     = "The broker does not tell it, and the group has no inbox that shows what it has handled."
-	noOutbox    = "The broker does not tell it, and no outbox is given. Add the configuration of each producer."
-	noProducer  = "The broker does not tell it, and the group gets events that no given outbox has. Add the configuration of each producer; on Kafka, allow reading the topic."
-	uncounted   = "The broker does not tell it, and counts messages that the given outboxes do not explain. Add the configuration of each producer, if one is missing. Otherwise ask again: the count may be out of date, or include copies of events that the group has."
-	mayBeCopies = "Messages may wait on a broker of its change that it does not read, and only its inbox shows whether they are copies. Add a file of its service that has both brokers."
-	shortLived  = "The broker does not tell it, and an outbox deletes published events too soon. Raise its retention."
-	tooMany     = "The outboxes have too many rows for one reading. seambus metrics and the console continue with their next reading."
-	tooSlow     = "The search in outboxes and inbox has not ended in time. A database may be busy, or an outbox large. seambus metrics and the console continue with their next reading."
+	noInbox    = "The broker does not report it, and the group has no inbox that shows what it has handled."
+	noOutbox   = "The broker does not report it, and no outbox is configured. Add the configuration of each producer."
+	noProducer = "The broker does not report it, and the group receives events that are in none of the configured " +
+		"outboxes. Add the configuration of each producer; on Kafka, allow reading the topic."
+	uncounted = "The broker does not report it, and counts messages that the configured outboxes do not account for. Add the configuration of " +
+		"each producer, if one is missing. Otherwise check again: the count may be out of date, or include duplicates."
+	mayBeCopies = "Messages may be waiting on the migration's other broker, and only the group's inbox shows " +
+		"whether they are duplicates. Add a config file of its service that lists both brokers."
+	shortLived = "The broker does not report it, and an outbox deletes published events too soon. Raise its retention."
+	tooMany    = "The outboxes have too many rows for one scan. seambus metrics and the console continue the scan at their next refresh."
+	tooSlow    = "The scan of the outboxes and the inbox timed out. A database may be busy, or an outbox may be " +
+		"large. seambus metrics and the console continue the scan at their next refresh."
 )
 
 // Age is what outboxes and inbox say about the published events that a group lacks.
@@ -356,7 +360,7 @@ func (s *search) doubtCount() string {
 	s.unexplained = s.broker.Lag > s.mayWait()
 	switch {
 	case s.doubtful.After(s.cleared):
-		return "The broker does not tell it, and may have events of which the group has no record for another reason: " + s.doubt + "."
+		return "The broker does not report it, and may contain events that the group has no record of for another reason: " + s.doubt + "."
 	case s.unexplained:
 		return uncounted
 	}

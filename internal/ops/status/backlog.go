@@ -60,7 +60,6 @@ func busiestKey(ctx context.Context, s *fleet.Service, at Place) (b BusiestKey) 
 
 func (g *Group) judgeBacklog(b BusiestKey) {
 	if g.waited > backlogLimit && b.Events >= backlogEvents && 2*b.Events > b.Of {
-		g.note(Warning, "backlog", fmt.Sprintf("Events have waited for %v. The key %q has %d of the last %d events that it handled. "+
-			"Other keys may wait behind the backlog of this key.", g.waited.Round(time.Second), b.Key, b.Events, b.Of))
+		g.note(Warning, "backlog", fmt.Sprintf("Events have waited for %v. Key %q accounts for %d of the last %d handled events, so its backlog may be delaying other keys.", g.waited.Round(time.Second), b.Key, b.Events, b.Of))
 	}
 }

@@ -46,7 +46,7 @@ func (c *located) String() string {
 	if c.Event.ID == "" {
 		return text
 	}
-	return fmt.Sprintf("%s, with the event %s of the key %q", text, c.Event.ID, c.Event.Key)
+	return fmt.Sprintf("%s, on event %s with key %q", text, c.Event.ID, c.Event.Key)
 }
 
 func workOf(members []consume.Member) (w work) {
@@ -80,26 +80,24 @@ func (g *Group) judgeOverdue(handled time.Time) {
 	w := &g.work
 	switch {
 	case w.watchers == 1:
-		g.note(Critical, "stalled", fmt.Sprintf("A watcher has not returned %v, so that process gets no further events. "+
-			"Restart it, and correct the watcher.", &w.watcher))
+		g.note(Critical, "stalled", fmt.Sprintf("A watcher has not returned %v, so its process receives no further events. Restart the process, and fix the watcher.", &w.watcher))
 	case w.watchers > 1:
-		g.note(Critical, "stalled", fmt.Sprintf("In %d processes a watcher has not returned, the oldest %v. They get no further events. "+
-			"Restart them, and correct the watcher.", w.watchers, &w.watcher))
+		g.note(Critical, "stalled", fmt.Sprintf("In %d processes a watcher has not returned, the oldest %v. They receive no further events. Restart them, and fix the watcher.", w.watchers, &w.watcher))
 	}
 	if w.overdue == 0 {
 		return
 	}
-	text := fmt.Sprintf("%d calls still run after their timeout, the oldest %v.", w.overdue, &w.hung)
+	text := fmt.Sprintf("%d handler calls are still running after their timeout, the oldest %v.", w.overdue, &w.hung)
 	if w.overdue == 1 {
-		text = fmt.Sprintf("1 call still runs after its timeout, %v.", &w.hung)
+		text = fmt.Sprintf("1 handler call is still running after its timeout, %v.", &w.hung)
 	}
-	text += " The handler must return when its context ends. Correct it or roll it back, and restart the process."
+	text += " The handler must return when its context is canceled. Fix it or roll back the release, and restart the process."
 	// Calls that began together with the newest hanging one may have ended a moment later.
 	handlesNothing := handled.Before(w.newest.Add(failingFor))
 	// A single event says nothing about its group. Once several hang, the calls that have just begun are no hope.
 	ofGroup := w.overdue >= severalEvents || w.events == 0 && (w.overdue > 1 || w.overdue >= w.places && g.Lag > 1)
 	if handlesNothing && ofGroup {
-		g.note(Critical, "stalled", "Its handlers hang, and it handles nothing. "+text)
+		g.note(Critical, "stalled", "The group's handlers hang, so no events are being handled. "+text)
 	} else {
 		g.note(Warning, "hung", text)
 	}
@@ -112,7 +110,7 @@ func (g *Group) judgeLongCalls(now time.Time) {
 	case w.unlimited:
 		g.note(Unknown, "unknown", "Events have waited for more than 3 minutes for a handler that has no timeout, so it is unknown whether it hangs. Set a timeout.")
 	case g.Lag > int64(w.events) || g.waited > now.Sub(w.since)+groupLimit:
-		g.note(Warning, "behind", "Its handlers run within their timeout, but events have waited for more than 3 minutes.")
+		g.note(Warning, "behind", "The group's handlers are within their timeout, but events have waited for more than 3 minutes.")
 	}
 }
 
@@ -127,6 +125,6 @@ func (g *Group) judgeSilence(handled, now time.Time) {
 	}
 	waitsOnPurpose := slices.ContainsFunc(g.Processes, func(m consume.Member) bool { return m.RateLimit > 0 })
 	if g.waited > limit && now.Sub(handled) > limit && !waitsOnPurpose {
-		g.note(Warning, "behind", "Events have waited for longer than a call may take, and none was handled. See /readyz and the log of its service.")
+		g.note(Warning, "behind", "Events have waited for longer than the handler timeout, and none was handled. Check the service's /readyz and logs.")
 	}
 }

@@ -69,8 +69,7 @@ func (s *search) copiesSince(ctx context.Context, p producer) (time.Time, error)
 // judgeCopies warns of messages that no process reads. They may come from a producer that is not given.
 func (g *Group) judgeCopies(copies Copies) {
 	if which := map[Copies]string{unreadOnOld: "old", unreadOnNew: "new"}[copies]; which != "" && g.Members != 0 && g.owned() {
-		g.note(Warning, "leftover", "Messages wait on its "+which+" broker, which it does not read. "+
-			"During a change of broker these are copies. See seambus swap status for the next step.")
+		g.note(Warning, "leftover", "Messages are waiting on the group's "+which+" broker, which it does not read. During a broker migration these are duplicates. Run seambus swap status for the next step.")
 	}
 }
 

@@ -17,6 +17,6 @@ func (g *Group) judgeEncryption() {
 		return
 	}
 	slices.Sort(sources)
-	g.note(Warning, "unencrypted", "Its topic is encrypted, but unencrypted events arrived in the last hour from "+
+	g.note(Warning, "unencrypted", "The topic is encrypted, but unencrypted events arrived in the last hour from "+
 		strings.Join(slices.Compact(sources), ", ")+". "+consume.UnencryptedRemedy)
 }

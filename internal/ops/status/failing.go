@@ -133,7 +133,7 @@ func (g *Group) judgeFailing(f FailingFacts, in *inbox.Activity, handled, now ti
 	// The delays of an event grow, so its next failure may come after twice the time of all earlier ones.
 	cured := handled.After(all.Last) && now.Sub(all.Last) > curedAfter && now.Sub(all.Last) > 2*all.Last.Sub(all.First)
 	if f.Denied && all.Events == 0 && g.waited > backlogLimit {
-		g.note(Warning, "unchecked", "Events wait, and it was not checked whether they fail. Grant this user SELECT on seambus_rates and seambus_parked.")
+		g.note(Warning, "unchecked", "Events are waiting, but their failures could not be read. Grant this user SELECT on seambus_rates and seambus_parked.")
 	}
 	if all.Events == 0 || now.Sub(all.First) < failingFor || cured || in.Pause != nil {
 		return
@@ -147,7 +147,7 @@ func (g *Group) judgeFailing(f FailingFacts, in *inbox.Activity, handled, now ti
 	othersWait := all.Events > 1 || g.Lag > 1 // a single event says nothing about its group
 	switch {
 	case handlesNothing && (repeats && othersWait || all.Events >= severalEvents):
-		g.note(Critical, "failing", "It fails, and handles nothing. "+g.Failing.text()+" "+advice(f.Causes[0].Class, f.Causes[0].Unavailable))
+		g.note(Critical, "failing", "The group is failing, and handles no events. "+g.Failing.text()+" "+advice(f.Causes[0].Class, f.Causes[0].Unavailable))
 	case repeats, handlesNothing && g.work.events > 0 && now.Sub(all.Newest) >= lastsFor: // a slow retry may fail only much later
 		g.note(Warning, "failing", g.Failing.text())
 	}
@@ -158,11 +158,11 @@ func advice(class string, unavailable bool) string {
 	const pause = "Pause the group, so that its events do not become dead letters. "
 	switch {
 	case unavailable:
-		return "Its handler says that another system is unavailable. Bring that system back; until then the events wait."
+		return "The handler reports that a dependency is unavailable. Restore the dependency; the events wait until then."
 	case class == event.ClassTimeout:
-		return pause + "Then check what its handler waits for, or raise its timeout."
+		return pause + "Then check what the handler is waiting for, or raise its timeout."
 	default:
-		return pause + "Then correct the cause. If a release has caused it, roll it back."
+		return pause + "Then fix the cause, or roll back the release that introduced it."
 	}
 }
 
@@ -178,7 +178,7 @@ func (g *Group) judgeTroubles(in *inbox.Activity, handled, now time.Time) {
 			g.noteTrouble(t, 1, "Watchers in "+m.Host+" may have missed events", consume.GapRemedy)
 			return
 		} else if t != nil {
-			g.noteTrouble(t, 1, "Events have not reached a watcher in "+m.Host, "Correct the watcher; it does not get these events again.")
+			g.noteTrouble(t, 1, "Events have not reached a watcher in "+m.Host, "Fix the watcher; these events are not redelivered to it.")
 			return
 		}
 		t := m.Outage
@@ -186,11 +186,11 @@ func (g *Group) judgeTroubles(in *inbox.Activity, handled, now time.Time) {
 		if t == nil || in.Pause != nil || nothingWaits || now.Sub(t.Since) < lastsFor || handled.After(t.Last) && now.Sub(t.Last) > curedAfter {
 			continue
 		}
-		remedy := "Correct the cause; until then the events wait."
+		remedy := "Fix the cause; the events wait until then."
 		if t.Unavailable {
 			remedy = advice("", true)
 		}
-		g.noteTrouble(t, int(max(g.Lag, 1)), "Each attempt in "+m.Host+" has failed", remedy)
+		g.noteTrouble(t, int(max(g.Lag, 1)), "Every attempt in "+m.Host+" has failed", remedy)
 	}
 }
 
@@ -207,9 +207,10 @@ func silentText(all []inboxstore.Silent) string {
 	for _, p := range all[:min(len(all), mostNamed)] {
 		names = append(names, p.Host+" since "+p.Since.UTC().Format(time.RFC3339))
 	}
-	text := "A process has lost its database, or was killed: " + names[0] + ". If it still runs, see its /readyz and its log."
+	text := "A process has lost its database connection, or was killed: " + names[0] + ". If it is still running, check its /readyz and logs."
 	if len(all) > 1 {
-		text = fmt.Sprintf("%d processes have lost their database, or were killed, among them %s. If they still run, see their /readyz and their logs.",
+		text = fmt.Sprintf("%d processes have lost their database connection, or were killed, including "+
+			"%s. If they are still running, check their /readyz and logs.",
 			len(all), strings.Join(names, ", "))
 	}
 	return text
@@ -218,7 +219,7 @@ func silentText(all []inboxstore.Silent) string {
 func (g *Group) noteTrouble(t *consume.Trouble, events int, what, remedy string) {
 	g.Trouble = &Cause{Title: inboxstore.CauseTitle(t.Example.Error), Events: events, Since: t.Since.UTC(), Example: t.Example}
 	if t.Example.Error == "" {
-		g.Trouble.Title = "see the log of its service"
+		g.Trouble.Title = "see the service's logs"
 	}
 	g.note(Warning, "failing", fmt.Sprintf("%s since %s. The cause: %s. %s", what, g.Trouble.Since.Format(time.RFC3339), g.Trouble.Title, remedy))
 }
@@ -243,5 +244,5 @@ func (f *Failing) text() string {
 	if len(f.Causes) == 1 {
 		return text + " The cause: " + largest.Title + "."
 	}
-	return text + fmt.Sprintf(" The largest cause has %d of them: %s.", largest.Events, largest.Title)
+	return text + fmt.Sprintf(" The most common cause accounts for %d of them: %s.", largest.Events, largest.Title)
 }

@@ -54,7 +54,7 @@ func Judge(services []Facts, now time.Time) *Report {
 	return r
 }
 
-var noGroups = Problem{Place{}, Unknown, "unknown", "No group is known, so nothing shows that events are handled. Add the configurations of the consumers."}
+var noGroups = Problem{Place{}, Unknown, "unknown", "No consumer group is known, so it is unknown whether events are handled. Add the consumers' config files."}
 
 func (r *Report) judgeService(f *Facts) {
 	at := Place{Service: f.Service}
@@ -83,18 +83,17 @@ func judgeOutbox(service string, f *OutboxFacts) *Outbox {
 	case f.Err != nil:
 		o.Add(unread{o.Place, partOutbox, f.Err}.problem())
 	case f.Backlog:
-		o.Add(Problem{o.Place, Warning, "backlog", "Events wait behind many earlier ones of their key, which are published one after the other. " +
-			"Other keys go on."})
+		o.Add(Problem{o.Place, Warning, "backlog", "Events are waiting behind a backlog with the same key, which is published sequentially. Other keys are not affected."})
 	case len(f.Refusals) > 0:
 		for _, topic := range slices.Sorted(maps.Keys(f.Refusals)) {
-			o.Add(Problem{o.Place, Critical, "unpublished", fmt.Sprintf("Events of topic %q are not published. Check that a relay runs. Its last attempt: %s",
+			o.Add(Problem{o.Place, Critical, "unpublished", fmt.Sprintf("Events of topic %q are not being published. Check that a relay is running. Its last attempt: %s",
 				topic, f.Refusals[topic])})
 		}
 	case f.Oldest > outboxLimit:
-		o.Add(Problem{o.Place, Critical, "unpublished", "Events are not published. Check that a relay runs, and see its log: the broker may be down, " +
-			"or its pool of connections may be full (max_open). With relay: false, another process must relay the outbox."})
+		o.Add(Problem{o.Place, Critical, "unpublished", "Events are not being published. Check that a relay is running, and see its logs: the broker may be down, or the " +
+			"connection pool may be full (max_open). With relay: false, another process must relay the outbox."})
 	case f.Untimed:
-		o.Add(Problem{o.Place, Unknown, "unknown", "A row without a time waits. Check that a relay runs."})
+		o.Add(Problem{o.Place, Unknown, "unknown", "A row without a timestamp is waiting. Check that a relay is running."})
 	}
 	if f.Failed > 0 {
 		o.Add(Problem{o.Place, Critical, "refused", "Events cannot be published. See seambus outbox list --state failed."})
@@ -104,8 +103,8 @@ func judgeOutbox(service string, f *OutboxFacts) *Outbox {
 	}
 	for _, s := range f.Schedules {
 		if f.Err == nil && s.Late > outboxLimit {
-			o.Add(Problem{o.Place, Critical, "overdue", fmt.Sprintf("The schedule %q was due at %s, and has no event. Check that its service, %q, runs. "+
-				"If that service no longer has the schedule, set off: true for it.", s.Name, s.Next.Format(time.RFC3339), s.Source)})
+			o.Add(Problem{o.Place, Critical, "overdue", fmt.Sprintf("The schedule %q was due at %s, but recorded no event. Check that its service, %q, is "+
+				"running. If the schedule was removed from that service, set off: true for it.", s.Name, s.Next.Format(time.RFC3339), s.Source)})
 		}
 	}
 	for _, s := range f.Ahead {
@@ -151,7 +150,7 @@ func judgeGroup(f *Facts, sub transport.Subscription, now time.Time) *Group {
 	g.judgeEncryption()
 	// This is only a warning, because the user of a healthy service may lack the right for the search.
 	if broker.MissingErr != nil && broker.Err == nil {
-		g.note(Warning, "unchecked", "It was not checked whether its topic, queue and binding exist: "+errtext.Clean(broker.MissingErr))
+		g.note(Warning, "unchecked", "Could not check whether the group's topic, queue and binding exist: "+errtext.Clean(broker.MissingErr))
 	}
 	return g
 }
@@ -161,19 +160,19 @@ func (g *Group) judgeBroker(broker *GroupFacts) {
 	mayBeNew := g.Inbox == nil && broker.Members == 0
 	switch {
 	case broker.MovedTo != "":
-		g.note(Unknown, "unknown", "It has moved to the transport "+broker.MovedTo+", which this file does not have for the topic. Use the current file of its service.")
+		g.note(Unknown, "unknown", "The group has moved to transport "+broker.MovedTo+", which this config file does not list for the topic. Use the service's current config file.")
 	case broker.Unprepared:
-		g.note(Unknown, "unknown", "Its new broker lacks "+broker.Missing+". Run seambus create with the files of all services before you deploy them.")
+		g.note(Unknown, "unknown", "The group's new broker is missing "+broker.Missing+". Run seambus create with the config files of all services before you deploy them.")
 	case broker.Missing != "" && g.isNew() && broker.Members <= 0:
 		broker.Members = 0 // a broker cannot count the members of a missing queue
 	case broker.Missing != "" && !mayBeNew:
-		g.note(Critical, "unreachable", "The broker lacks "+broker.Missing+", so the group misses events. If it was deleted, events may be lost: "+
+		g.note(Critical, "unreachable", "The broker is missing "+broker.Missing+", so the group misses events. If it was deleted, events may be lost: "+
 			"see docs/operations/restore.md#the-broker-has-lost-its-data. Otherwise run seambus create.")
 	case broker.Err != nil:
 		g.unread = []unread{{g.Place, partBroker, broker.Err}}
 		g.Add(g.unread[0].problem())
 	case broker.Skipped != nil:
-		g.note(Unknown, "unknown", "Events may wait on another broker: "+errtext.Clean(broker.Skipped))
+		g.note(Unknown, "unknown", "Events may be waiting on another broker: "+errtext.Clean(broker.Skipped))
 	}
 }
 
@@ -235,47 +234,47 @@ func (g *Group) judgeFlow(in *inbox.Activity, progress, now time.Time) {
 	}
 	switch {
 	case in.Pause != nil:
-		g.note(Warning, "paused", "An operator has paused it.")
+		g.note(Warning, "paused", "An operator has paused the group.")
 	case g.Members == 0 && g.seenBy.lacksDatabase(transport.Subscription{Topic: g.Topic, Group: g.Group}):
-		g.note(Unknown, "unknown", "It is unknown whether a process of the group runs, because a process without its database may leave the broker.")
+		g.note(Unknown, "unknown", "It is unknown whether the group has live members, because a process that loses its database may disconnect from the broker.")
 	case g.Members == 0 && !g.owned():
-		g.note(Critical, "stopped", "No process of the group runs on this service's broker. The group may belong to another service. "+
-			"Add that service's file, which shows whether the group is paused or retired. Otherwise start the service. "+
-			"If the topic has moved to another broker, check that all producers have moved, and see seambus log remove.")
+		g.note(Critical, "stopped", "The group has no live members on this service's broker. If it belongs to another service, add that service's "+
+			"config file, which shows whether the group is paused or retired. Otherwise start the service. If the topic has "+
+			"moved to another broker, check that all producers have moved, and see seambus log remove.")
 	case g.Members == 0 && g.isNew():
-		g.note(Critical, "stopped", "No process of the group runs, and its inbox has no record of it. "+
-			"If the group is new, start its service after seambus create, and after its backfill if it needs one.")
+		g.note(Critical, "stopped", "The group has no live members, and its inbox has no record of it. If the group is new, "+
+			"start its service after seambus create, and after its backfill if it needs one.")
 	case g.Members == 0:
-		g.note(Critical, "stopped", "No process of the group runs. Start its service. "+
-			"If its database was restored or the broker has lost data, run seambus verify --repair first.")
+		g.note(Critical, "stopped", "The group has no live members. Start its service. If its database was restored "+
+			"or the broker has lost data, run seambus verify --repair first.")
 	case g.has("stalled"), g.has("hung") && g.Lag+int64(in.Waiting) <= int64(g.work.overdue): // a process has said why
 	case g.Parked.ForBackfill:
-		g.note(Critical, "stalled", "Events have waited in the inbox for more than 3 minutes for a backfill or a repair, and no progress was seen. "+
-			"If its command no longer runs, run it again.")
+		g.note(Critical, "stalled", "Events have waited in the inbox for more than 3 minutes for a backfill or a repair, "+
+			"and no progress was seen. If that command was interrupted, run it again.")
 	case g.Parked.Stuck && !works:
-		g.note(Critical, "stalled", "Events have waited in the inbox for more than 3 minutes, and no progress was seen. "+
-			"See seambus waiting list, /readyz and the log of its service.")
+		g.note(Critical, "stalled", "Events have waited in the inbox for more than 3 minutes, and no progress was "+
+			"seen. Check seambus waiting list, and the service's /readyz and logs.")
 	case g.waited > groupLimit && works:
 		g.judgeLongCalls(now)
 	case g.waited > groupLimit && progresses:
-		g.note(Warning, "behind", "It handles events, but some have waited for more than 3 minutes."+orLost)
+		g.note(Warning, "behind", "The group is handling events, but some have waited for more than 3 minutes."+orLost)
 	case g.waited > groupLimit && !g.owned(): // a broker knows neither pauses nor long calls
-		g.note(Unknown, "unknown", "Events have waited for more than 3 minutes, and it is unknown whether the group is paused, in a long call or stalled. "+
-			"Add the file of its service. If that has no inbox, list the group under subscriptions.")
+		g.note(Unknown, "unknown", "Events have waited for more than 3 minutes, and it is unknown whether the group is paused, stalled or in a long "+
+			"handler call. Add its service's config file. If the service has no inbox, list the group under subscriptions.")
 	case g.waited > groupLimit:
-		g.note(Critical, "stalled", "Events have waited for more than 3 minutes, and no progress was seen. See /readyz and the log of its service."+orLost)
+		g.note(Critical, "stalled", "Events have waited for more than 3 minutes, and no progress was seen. Check the service's /readyz and logs."+orLost)
 	case in.Oldest > groupLimit && in.Dead == 0:
-		g.note(Warning, "retrying", "Events have waited in the inbox for more than 3 minutes: for a retry, a delay or a backfill.")
+		g.note(Warning, "retrying", "Events have waited in the inbox for more than 3 minutes for a retry, a delay or a backfill.")
 	case g.repaired > groupLimit && in.Dead == 0:
-		g.note(Warning, "retrying", "Events that a repair has stored were published more than 3 minutes ago, and are not handled yet. See seambus waiting list.")
+		g.note(Warning, "retrying", "Events stored by a repair were published more than 3 minutes ago, and have not been handled yet. See seambus waiting list.")
 	}
 }
 
 // judgeTransaction is about events that the group cannot read. The other rules leave their age out.
 func (g *Group) judgeTransaction(broker transport.GroupState) {
 	if broker.InTransaction > 0 && broker.Oldest > groupLimit {
-		g.note(Warning, "behind", "Another program's open transaction holds events back, and some are older than 3 minutes. "+
-			"The group gets them when that transaction ends. Check the programs that write to the topic in transactions.")
+		g.note(Warning, "behind", "An external producer's open transaction is blocking events, some of them older than 3 minutes. The "+
+			"group receives them when that transaction ends. Check the topic's transactional producers.")
 	}
 }
 
@@ -290,20 +289,20 @@ func (g *Group) addInbox(in *inbox.Activity) {
 		g.note(Critical, "dead", deadText(in, g.Parked))
 	}
 	if in.Stale > 0 {
-		g.note(Warning, "stale", "It keeps stale events that it has not handled. Redrive or discard them.")
+		g.note(Warning, "stale", "The group has stale events that were not handled. Redrive or discard them.")
 	}
 }
 
 func (g *Group) judgeGaps(in *inbox.Activity) {
 	switch {
 	case g.Lag < 0 && g.ageDoubt != "":
-		g.note(Unknown, "unknown", "Its lag is unknown. "+g.ageDoubt)
+		g.note(Unknown, "unknown", "The group's lag is unknown. "+g.ageDoubt)
 	case g.Lag < 0:
-		g.note(Unknown, "unknown", "Its lag is unknown: its transport cannot tell the lag, or its broker or its inbox was not read.")
+		g.note(Unknown, "unknown", "The group's lag is unknown: the transport does not report lag, or the broker or the inbox was not read.")
 	case g.Members < 0:
-		g.note(Unknown, "unknown", "Its members are unknown. On this broker they need a bus with an inbox, and the rights on seambus_rates.")
+		g.note(Unknown, "unknown", "The group's members are unknown. On this broker, tracking them requires a bus with an inbox, and privileges on seambus_rates.")
 	case g.Oldest < 0:
-		g.note(Unknown, "unknown", strings.TrimSpace("The age of its events is unknown. "+g.ageDoubt))
+		g.note(Unknown, "unknown", strings.TrimSpace("The age of the group's events is unknown. "+g.ageDoubt))
 	case in.Partial && g.Level == Fine:
 		g.note(Unknown, "unknown", "The group has too many events in the inbox to check them all.")
 	}

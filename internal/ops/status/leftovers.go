@@ -26,10 +26,10 @@ func linesOf(all []*Group) []*Group {
 }
 
 func (g *Group) noteLeftover(lag int64) {
-	p := Problem{g.Place, Warning, "leftover", "It uses another broker, but its old group is still on the transport sql. Remove that with seambus log remove."}
+	p := Problem{g.Place, Warning, "leftover", "The group uses another broker, but still exists on the sql transport. Remove it there with seambus log remove."}
 	if lag != 0 {
-		p = Problem{g.Place, Unknown, "unknown", "It uses another broker, but events wait for its old group on the transport sql. They may be copies. " +
-			"Check with seambus swap status and seambus verify, and then see seambus log remove."}
+		p = Problem{g.Place, Unknown, "unknown", "The group uses another broker, but events are still waiting for it on the sql transport. They may be " +
+			"duplicates. Check with seambus swap status and seambus verify, and then see seambus log remove."}
 	}
 	if !slices.Contains(g.Problems, p) {
 		g.Add(p)

@@ -111,32 +111,32 @@ func stuck(lanes []inboxstore.PendingLane) bool {
 
 // deadText describes the dead letters of a subscription.
 func deadText(in *inbox.Activity, p ParkedFacts) string {
-	text := fmt.Sprintf("It has given up %d events.", in.Dead)
+	text := fmt.Sprintf("The group has %d dead letters.", in.Dead)
 	switch {
 	case in.Partial:
-		text = fmt.Sprintf("It has given up %d or more events.", in.Dead)
+		text = fmt.Sprintf("The group has %d or more dead letters.", in.Dead)
 	case in.Dead == 1:
-		text = "It has given up 1 event."
+		text = "The group has 1 dead letter."
 	}
 	switch {
 	case p.OfCause == in.Dead && !in.Partial:
 		text += " The cause: " + p.Cause + "."
 	case p.OfCause > 0:
-		text += fmt.Sprintf(" The largest cause has %d of them: %s.", p.OfCause, p.Cause)
+		text += fmt.Sprintf(" The most common cause accounts for %d of them: %s.", p.OfCause, p.Cause)
 	}
 	if !p.CauseSince.IsZero() {
-		text += " It began at " + p.CauseSince.UTC().Format(time.RFC3339) + "."
+		text += " It first occurred at " + p.CauseSince.UTC().Format(time.RFC3339) + "."
 	}
 	switch {
 	case p.Behind == 1:
-		text += " Behind the dead letters, 1 event waits."
+		text += " The dead letters block 1 later event."
 	case p.Behind > 1 && in.Partial:
-		text += fmt.Sprintf(" Behind the dead letters, %d or more events wait.", p.Behind)
+		text += fmt.Sprintf(" The dead letters block %d or more later events.", p.Behind)
 	case p.Behind > 1:
-		text += fmt.Sprintf(" Behind the dead letters, %d events wait.", p.Behind)
+		text += fmt.Sprintf(" The dead letters block %d later events.", p.Behind)
 	}
 	if p.OfCause >= severalEvents && in.Pause == nil {
-		text += " If their number grows, pause the group first, and correct the cause."
+		text += " If their number is growing, pause the group and fix the cause first."
 	}
 	return text + " Redrive or discard the dead letters."
 }

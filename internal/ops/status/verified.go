@@ -28,7 +28,7 @@ func (r *Report) addComparison(v *verify.Report) {
 		if found.Status != verify.Missing {
 			continue
 		}
-		p := Problem{Place{Service: found.Service, Topic: found.Topic, Group: found.Group}, Critical, "missing", "The group or its producer lacks events."}
+		p := Problem{Place{Service: found.Service, Topic: found.Topic, Group: found.Group}, Critical, "missing", "Events are missing from the group or its producer."}
 		r.Add(p)
 		for _, g := range r.Groups {
 			if g.Topic == p.Topic && g.Group == p.Group {

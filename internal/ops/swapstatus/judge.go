@@ -50,7 +50,7 @@ func (f *facts) judge() Topic {
 		t.Parts = append(t.Parts, Part{"group " + g.Group.Group, state, text})
 	}
 	if len(f.plans) == 0 {
-		t.Parts = append(t.Parts, Part{"outbox", Unknown, "no given outbox has events of the topic: also name the service that publishes it"})
+		t.Parts = append(t.Parts, Part{"outbox", Unknown, "no configured outbox contains events of the topic: add the config file of the service that publishes it"})
 	}
 	for _, doubt := range f.doubts {
 		t.Parts = append(t.Parts, Part{"comparison", Unknown, doubt})
@@ -60,9 +60,9 @@ func (f *facts) judge() Topic {
 	}
 	switch {
 	case some(Unknown):
-		t.State, t.Next = Unknown, "keep all brokers, and clear up what is unknown"
+		t.State, t.Next = Unknown, "keep all brokers, and resolve the unknown results"
 	case some(Waiting):
-		t.State, t.Next = Waiting, "keep all brokers until nothing waits"
+		t.State, t.Next = Waiting, "keep all brokers until no events are waiting"
 	case t.From != "":
 		t.State, t.Next = Ready, fmt.Sprintf("remove from: %s in all services, and deploy them in any order", t.From)
 	default:
@@ -97,7 +97,7 @@ func (p *plan) judge(target broker.Route) (state, text string) {
 	text = "publishes to " + p.String()
 	switch {
 	case p.Interrupted:
-		return Unknown, "a relay that does not know the topic's transports has taken over: restart it with this release and configuration"
+		return Unknown, "a relay that is unaware of the topic's transports has taken over: restart it with this release and configuration"
 	case !p.Uses(target.Transport):
 		return Waiting, text + ": " + deploy(p.Transport, target.Transport) + ", and stop all its earlier relays"
 	}
@@ -130,7 +130,7 @@ func (f *facts) judgeGroup(g *group, target broker.Route) (state, text string) {
 	case len(g.Doubts) > 0:
 		return Unknown, strings.Join(g.Doubts, "; ")
 	case g.Orphans > 0:
-		return Unknown, fmt.Sprintf("has handled %d events that no outbox has: run `seambus verify`", g.Orphans)
+		return Unknown, fmt.Sprintf("has handled %d events that are in no outbox: run `seambus verify`", g.Orphans)
 	case !g.finished():
 		return Waiting, fmt.Sprintf("has not finished %d events: let it catch up, or run `seambus verify`", g.expected()+g.Failed)
 	case closed == nil:
@@ -138,7 +138,7 @@ func (f *facts) judgeGroup(g *group, target broker.Route) (state, text string) {
 	case !f.allPublishTo(target.Transport):
 		return Waiting, "waits for the producers"
 	}
-	return Waiting, "has finished the earlier events, but does not know it yet: wait, or repeat this command with --record" + f.notCompared(g)
+	return Waiting, "has finished the earlier events, but has not recorded that yet: wait, or repeat this command with --record" + f.notCompared(g)
 }
 
 // notCompared names the events that may still wait on the old broker although the comparison finds none.

@@ -14,7 +14,7 @@ import (
 	"github.com/seambus/seambus/transport"
 )
 
-var errNoIdentity = errors.New("the transport cannot ask its broker who it is")
+var errNoIdentity = errors.New("the transport cannot identify its broker")
 
 // askedBroker is a transport of a source.
 type askedBroker struct {

@@ -93,7 +93,7 @@ func remedyFor(to []End, r reader) string {
 	case slices.ContainsFunc(to, End.withoutSNS) && slices.ContainsFunc(r.Ends, func(e End) bool { return e.Kind == "sqs" }):
 		return same + "; " + useSNS
 	case slices.ContainsFunc(slices.Concat(to, r.Ends), func(e End) bool { return e.Kind == "sql" }):
-		return same + "; the transport sql needs one database and schema for all services"
+		return same + "; the sql transport requires one database and schema for all services"
 	}
 	return same
 }
@@ -116,7 +116,7 @@ func (all *flow) judge(w writer, r reader) (_ Finding, found bool) {
 	f.Remedy = remedyFor(w.ends(), r)
 	to, from := namesOf(w.ends()), namesOf(r.Ends)
 	if reached == no && to == from {
-		from = "another place of that name"
+		from = "another destination with that name"
 	}
 	f.Text = fmt.Sprintf("%s publishes %s to %s, and %s of %s reads %s", w.service.File, w.topic, to, r.name(), r.service.File, from)
 	if len(w.ends()) == 0 {
@@ -134,12 +134,12 @@ func (all *flow) judge(w writer, r reader) (_ Finding, found bool) {
 		f.Remedy = "if events do not arrive, " + f.Remedy
 	case r.active() && r.Starved && !fed && !secondSystem:
 		f.Level = Critical
-		f.Text += "; so the group cannot get these events, and it has no others"
+		f.Text += "; so the group cannot receive these events, and it has no others"
 	case lacksSNS:
 		return second, true
 	case r.active() && listed && !read:
 		f.Level = Warning
-		f.Text += "; so neither this group nor another one gets these events"
+		f.Text += "; so neither this group nor another one receives these events"
 	default:
 		f.Text += "; it is unknown whether the group needs these events"
 		f.Remedy = "if it does, " + f.Remedy
@@ -194,7 +194,7 @@ func (all *flow) misspelt(r reader) (_ Finding, found bool) {
 		}
 		f := r.finding("unfed", w.at)
 		f.Text = fmt.Sprintf("it is unknown who publishes to %s of %s: it has no events, and %s publishes %s", r.name(), r.service.File, w.service.File, w.topic)
-		f.Remedy = "if one of the names is misspelt, correct it; otherwise add the file of its producer"
+		f.Remedy = "if one of the names is misspelled, correct it; otherwise add the file of its producer"
 		return f, r.active() && r.Starved
 	}
 	return Finding{}, false
@@ -216,7 +216,7 @@ func (all *flow) outOfReach(r reader) (_ Finding, found bool) {
 		to = append(to, w.service.Sends[r.Topic]...)
 	}
 	f := r.finding("unfed")
-	f.Text = fmt.Sprintf("it is unknown who publishes to %s of %s: it reads %s, and events of %s cannot get there",
+	f.Text = fmt.Sprintf("it is unknown who publishes to %s of %s: it reads %s, and events of %s cannot reach it",
 		r.name(), r.service.File, namesOf(r.Ends), strings.Join(files, " and "))
 	f.Remedy = "add the file of its producer; if that is among these, " + remedyFor(to, r)
 	if reaches(r.service.Sends[r.Topic], r) != no && len(r.service.Outboxes) > 0 {

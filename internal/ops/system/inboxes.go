@@ -42,7 +42,7 @@ func divided(a, b reader) (_ Finding, found bool) {
 		rename = "give each service its own group; if the files belong to one service, give them one inbox"
 		retire = "if the group has moved, list it under retired in the file of its old service"
 	)
-	f.Text, f.Remedy = both+" and do not share an inbox, so each gets only a part of the events", rename
+	f.Text, f.Remedy = both+" and do not share an inbox, so each receives only some of the events", rename
 	switch {
 	case shared == maybe:
 		f.Text = both + ", and it is unknown whether they use one broker"

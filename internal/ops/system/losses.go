@@ -19,7 +19,7 @@ import (
 
 // A broker does not tell a new queue from a deleted one, so the databases of the services decide.
 
-var errNoFinder = errors.New("the transport cannot ask its broker for missing parts")
+var errNoFinder = errors.New("the transport cannot check its broker for missing resources")
 
 // Losses returns a warning for each part that a broker lacks although a service has used it there. The Group
 // of a finding is empty if only an outbox shows the use. An unknown finding says what could not be checked.

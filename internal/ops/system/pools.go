@@ -46,7 +46,7 @@ func exceeded(services []Service, limit dbschema.Limit) (_ Finding, found bool) 
 	if direct.peak() > limit.Connections {
 		f.Level = Warning
 	} else {
-		f.Remedy = "some of them go through a pooler, whose limits are unknown; check that these fit the server"
+		f.Remedy = "some of them go through a pooler, whose limits are unknown; check that they are within the server's limit"
 	}
 	return f, len(f.Services) > 1 && all.peak() > limit.Connections
 }

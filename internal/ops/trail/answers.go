@@ -36,7 +36,7 @@ func (s *search) answer(ctx context.Context, e *Event) error {
 		for i := range e.Steps {
 			e.facts.SeenAt(e.Steps[i].Time)
 		}
-		e.add(Step{Place: "outbox", What: Unknown, Text: "no outbox here has its row: " + Kept(s.services)})
+		e.add(Step{Place: "outbox", What: Unknown, Text: "not found in any configured outbox: " + Kept(s.services)})
 	}
 	for i := range s.services {
 		service, in := &s.services[i], s.services[i].Inbox
@@ -90,7 +90,7 @@ func (s *search) answerFor(ctx context.Context, e *Event, service *fleet.Service
 	switch {
 	case e.in(step.Service, step.Place):
 	case pause != nil && slices.Contains([]fate.State{fate.NotDue, fate.Unpublished, fate.OnItsWay}, a.State):
-		step.What, step.Text = Waiting, "for the end of a pause: "+paused(pause)
+		step.What, step.Text = Waiting, "for the group to be resumed: "+paused(pause)
 		e.add(step)
 	case a.Inferred && a.State != fate.Erased:
 		e.add(step)

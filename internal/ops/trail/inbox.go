@@ -84,9 +84,9 @@ func (r *inboxReader) parked(ctx context.Context, p *inbox.Parked) error {
 	}
 	switch p.State {
 	case inbox.StateDead:
-		text := fmt.Sprintf("given up after %s: %s: %s", count(p.Attempts, "attempt"), p.Class, p.Reason)
+		text := fmt.Sprintf("dead-lettered after %s: %s: %s", count(p.Attempts, "attempt"), p.Class, p.Reason)
 		if p.Holds {
-			text += "; later events of its key wait for it"
+			text += "; it blocks later events with the same key"
 		}
 		r.add(e, p.Group, p.Time, Dead, text)
 	case inbox.StateHeld:
@@ -133,7 +133,7 @@ func (r *inboxReader) behind(ctx context.Context, p *inbox.Parked) (string, erro
 	if running, err := r.backfill(ctx, p); err != nil || running {
 		return "until a backfill has read the past events of its group, or a repair has ended; if that command was interrupted, repeat it", err
 	}
-	return "behind earlier events of its key, which are handled again", nil
+	return "behind earlier events with the same key, which are being retried", nil
 }
 
 // holding returns the first dead letter that holds the key of p, or nil. It asks the inbox once for
@@ -214,7 +214,7 @@ func Kept(services []fleet.Service) string {
 			all = append(all, fmt.Sprintf("%soutbox %s keeps published rows for %s", name, box.Name(), long(box.Retention())))
 		}
 		if service.Inbox != nil {
-			all = append(all, fmt.Sprintf("%sinbox keeps ids for %s", name, long(service.Inbox.Retention())))
+			all = append(all, fmt.Sprintf("%sinbox keeps IDs for %s", name, long(service.Inbox.Retention())))
 		}
 	}
 	return strings.Join(all, ", ")

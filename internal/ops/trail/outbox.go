@@ -62,7 +62,7 @@ func (e *Event) recorded(row *outbox.Row, audit []outbox.Note, step Step) {
 			}
 		}
 		if n.Action == "drop" && row.State != outbox.StateScheduled {
-			step.Time, step.What, step.Text = n.Time, Dropped, "a scheduled event with the same id ("+n.Chosen+"); this event is not affected"
+			step.Time, step.What, step.Text = n.Time, Dropped, "a scheduled event with the same ID ("+n.Chosen+"); this event is not affected"
 			e.add(step)
 		}
 	}
@@ -102,17 +102,17 @@ func standing(row *outbox.Row) (at time.Time, what, text string) {
 		}
 		return row.Published, Published, text + trouble
 	case outbox.StateFailed:
-		return row.LastAttempt, Failed, "the relay gave it up after " + tried + "; it stays here until an operator retries or discards it" + trouble
+		return row.LastAttempt, Failed, "the relay stopped retrying after " + tried + "; it stays here until an operator retries or discards it" + trouble
 	case outbox.StateHeld:
 		if row.Attempts == 0 {
-			return time.Time{}, Waiting, "behind an earlier event of its key, which is not published"
+			return time.Time{}, Waiting, "behind an unpublished event with the same key"
 		}
 		return row.LastAttempt, Waiting, fmt.Sprintf("%s; the next one is at %s%s", tried, row.NotBefore.UTC().Format(time.RFC3339), trouble)
 	case outbox.StateScheduled:
 		if !row.NotBefore.After(time.Now()) {
-			return time.Time{}, Waiting, "for the relay; it is due since " + row.NotBefore.UTC().Format(time.RFC3339)
+			return time.Time{}, Waiting, "for the relay; due since " + row.NotBefore.UTC().Format(time.RFC3339)
 		}
-		return time.Time{}, Waiting, "for its time, " + row.NotBefore.UTC().Format(time.RFC3339)
+		return time.Time{}, Waiting, "for its scheduled time, " + row.NotBefore.UTC().Format(time.RFC3339)
 	case outbox.StateDiscarded:
 		if IsErased(row.State, row.Class) && row.Error == outbox.StatePublished { // the error text is the former state
 			return row.Published, Published, ""

@@ -27,11 +27,11 @@ func (p TraceURL) Check() error {
 	case err != nil && strings.Contains(string(p), "@"): // the text may contain a password
 		return errors.New("is not a URL: write it like " + traceURLExample)
 	case err == nil && u.User != nil:
-		return errors.New("has a user or a password, which every reader would see: remove the part before the @")
+		return errors.New("contains a user or a password, which every reader would see: remove the part before the @")
 	case err != nil, u.Scheme != "http" && u.Scheme != "https", u.Hostname() == "":
 		return fmt.Errorf("is %q, want an http or https URL with a fixed host, such as %s", p, traceURLExample)
 	case !strings.Contains(string(p), traceIDPlaceholder):
-		return fmt.Errorf("is %q: put %s where the trace's id belongs, as in %s", p, traceIDPlaceholder, traceURLExample)
+		return fmt.Errorf("is %q: put %s where the trace ID belongs, as in %s", p, traceIDPlaceholder, traceURLExample)
 	}
 	return nil
 }
