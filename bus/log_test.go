@@ -46,7 +46,7 @@ func TestForgottenOutboxIsLogged(t *testing.T) {
 				}
 				await.Virtual(time.Hour)
 				const warning = `"events wait in an outbox without a relay" outbox=seambus ` +
-					`remedy="after seambus.Open, call app.Serve or app.Run; otherwise give the outbox to bus.WithOutbox`
+					`remedy="after seambus.Open, call app.Serve or app.Run; otherwise pass the outbox to bus.WithOutbox`
 				if said := strings.Count(out.String(), warning); forgotten && said != 1 || !forgotten && said != 0 {
 					t.Errorf("the log has the warning %d times:\n%s", said, out.String())
 				}

@@ -38,7 +38,7 @@ func TestAGetterLogsAnUnknownNameOnce(t *testing.T) {
 	t.Parallel()
 	log := new(await.Buffer)
 	s := configtest.Open(t, "version: 1\ntransport: memory\noutboxes: {default: {}}\n", logTo(log), config.WithDatabase("main", dialecttest.SQLite(t).Open(t)))
-	if s.Outbox("default") == nil || s.Outbox("") == nil || s.DB("main") == nil || strings.Contains(log.String(), "gets nil") {
+	if s.Outbox("default") == nil || s.Outbox("") == nil || s.DB("main") == nil || strings.Contains(log.String(), "program requested") {
 		t.Fatalf("a right name fails: %s", log)
 	}
 	for range 2 {
@@ -47,8 +47,8 @@ func TestAGetterLogsAnUnknownNameOnce(t *testing.T) {
 		}
 	}
 	configtest.WantAll(t, log.String(), `key=outboxes name=main remedy="use one of [\"default\"]"`,
-		`key=databases name=default remedy="use one of [\"main\"]"`, "add the key inbox")
-	if n := strings.Count(log.String(), "gets nil"); n != 3 {
+		`key=databases name=default remedy="use one of [\"main\"]"`, "add the inbox setting")
+	if n := strings.Count(log.String(), "program requested"); n != 3 {
 		t.Errorf("%d lines, want 3: %s", n, log)
 	}
 }
@@ -56,7 +56,7 @@ func TestAGetterLogsAnUnknownNameOnce(t *testing.T) {
 // The test finds the methods itself, so it also covers a new one.
 func TestEachMethodOfANilOutboxOrInboxSaysWhatToDo(t *testing.T) {
 	t.Parallel()
-	for want, part := range map[string]any{"under the key outboxes": (*outbox.Outbox)(nil), "add the key inbox": (*inbox.Inbox)(nil)} {
+	for want, part := range map[string]any{"under the key outboxes": (*outbox.Outbox)(nil), "add the inbox setting": (*inbox.Inbox)(nil)} {
 		for method, call := range reflect.ValueOf(part).Methods() {
 			_, promoted := reflect.TypeFor[*inbox.Operator]().MethodByName(method.Name)
 			if _, isInbox := part.(*inbox.Inbox); isInbox && (promoted || method.Name == "Hold") {
@@ -109,7 +109,7 @@ func TestFunctionsExplainTheNilOfAGetter(t *testing.T) {
 			pgxoutbox.InTx(ctx, noBox, noPool, nothing), pgxoutbox.Send(ctx, noBox, noPool, new(pgx.Batch)),
 			errorOf(bus.New(s.Transport(), bus.WithOutbox(noBox))), saga.Saga[struct{}]{}.Register(s.Bus(), noBox),
 		},
-		"add the key inbox": {errorOf(bus.New(s.Transport(), bus.WithInbox(noInbox))), noInbox.Hold().Put(ctx, new(event.DeadLetter))},
+		"add the inbox setting": {errorOf(bus.New(s.Transport(), bus.WithInbox(noInbox))), noInbox.Hold().Put(ctx, new(event.DeadLetter))},
 		"under the key databases": {
 			errorOf(outbox.New(noDB, s.Transport())), errorOf(outbox.NewOperator(noDB)), errorOf(inbox.New(noDB)), readErr,
 			errorOf(sqllog.New(ctx, noDB)), errorOf(private.Of((*sqllog.Transport)(nil)).Groups(ctx, noDB)), private.Of((*sqllog.Transport)(nil)).RemoveTopic(ctx, noDB, "orders"),
@@ -193,6 +193,6 @@ func TestAnInvalidTopicPointsToTheKeyTopics(t *testing.T) {
 	configtest.WantAll(t, fmt.Sprint(errorOf(event.TryTopic("Ticket.Sales", configtest.Placed{}))),
 		`topic "Ticket.Sales"`, `such as "ticket-sales"`, `transport.kafka.topics: {ticket-sales: "Ticket.Sales"}`)
 	for _, line := range []string{"subscriptions: {ticket.sales/g: {}}", "watch: [ticket.sales]"} {
-		configtest.WantAll(t, fmt.Sprint(errorOf(configtest.Parse(t, "version: 1\ntransport: memory\n"+line))), "set the transport's key topics")
+		configtest.WantAll(t, fmt.Sprint(errorOf(configtest.Parse(t, "version: 1\ntransport: memory\n"+line))), "set the transport's topics setting")
 	}
 }

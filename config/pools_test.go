@@ -155,12 +155,12 @@ func TestCheckComparesThePoolWithTheProgramAndTheServer(t *testing.T) {
 	}{
 		{transport: "memory", size: 4, seen: fmt.Sprintf("enough for %d processes", room.ForUser/4)},
 		{transport: "memory", size: 3, warns: "raise max_open to 4"},
-		{transport: "memory", size: 1, fails: "is 1, and that connection waits for new rows"},
-		{transport: "sql://main", size: 5, warns: "keep 2 connections, so slow handlers can stop other work: raise max_open to 6"},
+		{transport: "memory", size: 1, fails: "is 1, and that connection is permanently used to listen for new rows"},
+		{transport: "sql://main", size: 5, warns: "reserve 2 connections, so slow handlers can block other work: raise max_open to 6"},
 		{transport: "sql://main", size: 6},
-		{transport: "watermill-sql://main?create=true", size: 6, warns: "keep 4 connections, so slow handlers can stop other work: raise max_open to 7"},
+		{transport: "watermill-sql://main?create=true", size: 6, warns: "reserve 4 connections, so slow handlers can block other work: raise max_open to 7"},
 		{transport: "memory", size: room.ForUser/2 + 1, warns: fmt.Sprintf("lower max_open to %d", room.ForUser/2)},
-		{transport: "memory", size: 20, own: db, warns: "the pool has no limit"},
+		{transport: "memory", size: 20, own: db, warns: "the pool has no connection limit"},
 		{transport: "memory", size: 20, own: pgxHandle(t, d, 100_000), warns: "lower MaxConns of the pgxpool"},
 	} {
 		opts := []config.Option{

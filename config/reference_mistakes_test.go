@@ -12,10 +12,10 @@ func TestErrorNamesTheCauseOfAMistypedReference(t *testing.T) {
 	t.Parallel()
 	const start = "version: 1\nservice: ${env:NAME} # {\ntransport: memory\ndatabases:\n"
 	for database, want := range map[string]string{
-		`  main: {url: ${env:U}}`:                   "x.yaml:5: has a reference without quotes",
-		"  main: {\n    url: sqlite://${env:U}.db}": "x.yaml:6: has a reference without quotes",
+		`  main: {url: ${env:U}}`:                   "x.yaml:5: has an unquoted reference",
+		"  main: {\n    url: sqlite://${env:U}.db}": "x.yaml:6: has an unquoted reference",
 		`  main: {url: "${env:U}"`:                  "did not find expected",
-		`  main: {url: "${env:U:-hunter2}"}`:        "gives the environment variable U a default",
+		`  main: {url: "${env:U:-hunter2}"}`:        "specifies a shell-style default for the environment variable U",
 		`  main: {url: "${env:UNSET:=hunter2}"}`:    "write ${env:UNSET}, and set the variable",
 	} {
 		_, err := config.Parse("x.yaml", []byte(start+database+"\n"), config.WithDrivers(memory.Driver),

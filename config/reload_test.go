@@ -76,7 +76,7 @@ func TestMistakesWithRDSIAMAndCertificatesAreReported(t *testing.T) {
 		"auth: rds_iam, url: 'sqlite://x.db'":                   "the database is SQLite",
 		"url: 'mysql://u@h/n?sslrootcert=a'":                    "config.WithMySQLCertificates",
 		"url: 'mysql://u@h/n?sslkey=a'":                         "set both",
-		"url: 'mysql://u@h/n?sslrootcert=a&tls=false'":          "leave tls out",
+		"url: 'mysql://u@h/n?sslrootcert=a&tls=false'":          "remove tls",
 		"region: eu-west-1, url: 'mysql://u@h/n'":               "region: has no effect",
 	} {
 		_, err := configtest.Parse(t, "version: 1\ntransport: memory\ndatabases: {main: {"+database+"}}", config.WithEnvironment([]string{"P=hunter2"}))

@@ -126,7 +126,7 @@ func TestErrorsAboutTheUserSayEachThingOnce(t *testing.T) {
 		limited.User = url.UserPassword("limited_"+d.Schema()[len(d.Schema())-12:], "mistyped") // on PostgreSQL it may not log in
 		refused := map[dialect.Name]string{dialect.Postgres: "FATAL: … (SQLSTATE 28…)", dialect.MySQL: "Error 1045 (28000): Access denied for user …"}
 		err := failedStart(t, limited, anOutbox)
-		wantText(t, err, "config: seambus.yaml:2: databases.main.url: … refuses the login: "+refused[d.Name]+": check the user, its password and its permissions")
+		wantText(t, err, "config: seambus.yaml:2: databases.main.url: … refuses the login: "+refused[d.Name]+": check the user, its password and its privileges")
 		if !fromDriver(err) {
 			t.Errorf("%v has lost the driver's error", err)
 		}
@@ -148,7 +148,7 @@ func TestErrorsWithoutAServerSayEachThingOnce(t *testing.T) {
 	for _, scheme := range []string{"postgres", "mysql"} {
 		down := &url.URL{Scheme: scheme, User: url.User("app"), Host: configtest.RefusingAddress(t), Path: "/shop"}
 		err := failedStart(t, down, anOutbox+"\ninbox: {}")
-		wantText(t, err, "config: seambus.yaml:2: databases.main.url: … does not answer: connection refused: check the address, and that the server runs")
+		wantText(t, err, "config: seambus.yaml:2: databases.main.url: … does not answer: connection refused: check the address, and that the server is running")
 		if !errors.As(err, new(*net.OpError)) {
 			t.Errorf("%v has lost the network's error", err)
 		}

@@ -58,7 +58,7 @@ func runUntil(t *testing.T, s *config.Stack, what string, fact func() bool) {
 
 func TestSettingThatNamesNoTopicIsLoggedOnce(t *testing.T) {
 	t.Parallel()
-	const line = ` msg="setting names no topic of this program" setting=`
+	const line = ` msg="setting refers to a topic that this program does not use" setting=`
 	uses := map[string]func(*testing.T, *config.Stack){
 		"record":  func(t *testing.T, s *config.Stack) { recordPatient(t, s); recordPatient(t, s) },
 		"publish": func(t *testing.T, s *config.Stack) { publishPatient(t, s); publishPatient(t, s) },

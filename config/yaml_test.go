@@ -65,8 +65,8 @@ func TestMistakesInOrdinaryYAMLHaveTheirLineKeyValueAndRemedy(t *testing.T) {
 		"defaults: {concurrency: 1.5}":                                  `:4: defaults.concurrency: "1.5" is not a whole number: write`,
 		"defaults: {concurrency: 1e+30}":                                `:4: defaults.concurrency: "1e+30" is not a whole number: write`,
 		"defaults: {rate_limit: .inf}":                                  `:4: defaults.rate_limit: ".inf" is not a number: write`,
-		"defaults: {retry: false}":                                      `:4: defaults.retry: "false" is a single value: write its keys below it`,
-		"inbox: false":                                                  `:4: inbox: "false" is a single value: write its keys below it, or none`,
+		"defaults: {retry: false}":                                      `:4: defaults.retry: "false" is a single value: write its settings below it`,
+		"inbox: false":                                                  `:4: inbox: "false" is a single value: write its settings below it, or none`,
 		"baggage: ${env:NULL}":                                          `:4: baggage: "${env:NULL}" is not a boolean: write true or false`,
 		"baggage: ${env:COMMENT}":                                       `:4: baggage: "${env:COMMENT}" is not a boolean: write true or false`,
 		"encryption: {orders: {keys: }}":                                ":4: encryption.orders.keys: has no value: write one",
@@ -100,7 +100,7 @@ func TestAliasesCountTowardsTheLimits(t *testing.T) {
 		refused bool
 	}{{doubling, true}, {"a: &a [*a]", true}, {"a: &a {<<: *a}", true}, {copies(11), true}, {copies(10), false}} {
 		got := valuesOf(t, plainFile+c.text)
-		if strings.Contains(got, "is too large: at most 50000 keys and values with 1 MiB") != c.refused {
+		if strings.Contains(got, "is too large: the limit is 50000 keys and values and 1 MiB") != c.refused {
 			t.Errorf("file %d: %.200s", i, got)
 		}
 	}

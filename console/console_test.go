@@ -345,7 +345,7 @@ func TestReadingAndChangingAreSeparateRights(t *testing.T) {
 	if page := s.firstCause(); strings.Contains(page, "<button name=\"action\"") {
 		t.Error("a reader is offered actions")
 	}
-	s.has(s.do(http.StatusForbidden, http.MethodPost, "act", order), "not change anything")
+	s.has(s.do(http.StatusForbidden, http.MethodPost, "act", order), "read-only access")
 	s.User = console.User{Reads: true, Changes: true} // the audit needs a name
 	s.do(http.StatusForbidden, http.MethodPost, "act", order)
 	s.User = console.User{Name: "eve", Changes: true}
@@ -381,7 +381,7 @@ func TestEventPageHidesThePayloadUntilAskedFor(t *testing.T) {
 	s := newSite(t)
 	s.Die("a", "41", "no warehouse")
 	page := s.get(http.StatusOK, "event?id=a")
-	s.has(page, "given up after 3 attempts: permanent: no warehouse", "order.shipped", `<a href="event?id=a&amp;payload=1#payload-0">`, "&lt;script&gt;alert(1)&lt;/script&gt;")
+	s.has(page, "dead-lettered after 3 attempts: permanent: no warehouse", "order.shipped", `<a href="event?id=a&amp;payload=1#payload-0">`, "&lt;script&gt;alert(1)&lt;/script&gt;")
 	if strings.Contains(page, "{&#34;order&#34;") || strings.Contains(page, "<script") {
 		t.Errorf("the page has the payload or a script:\n%s", page)
 	}
@@ -411,9 +411,9 @@ func TestSearchAndKey(t *testing.T) {
 	}
 	s.has(s.get(http.StatusOK, "search?q=%3Ci%3E%22"), "Nothing was found for &lt;i&gt;&#34;")
 	page := s.get(http.StatusOK, "key?key=41")
-	s.has(page, "shipping</a> has given up", "No event waits behind it yet. Redrive or discard it to release the key", "given up after 3 attempts")
+	s.has(page, "shipping</a> has dead-lettered", "No event waits behind it yet. Redrive or discard it to unblock the key", "dead-lettered after 3 attempts")
 	s.has(s.order(page, url.Values{"action": {"discard"}}), "Done: 1 of 1")
-	s.has(s.get(http.StatusNotFound, "event?id=unknown"), "Nothing is known of event &#34;unknown&#34;", "scheduled and then cancelled", "for 28 days")
+	s.has(s.get(http.StatusNotFound, "event?id=unknown"), "Nothing is known of event &#34;unknown&#34;", "scheduled and then canceled", "for 28 days")
 	s.has(s.get(http.StatusNotFound, "key?key=unknown"), "Nothing is known of key")
 	s.get(http.StatusBadRequest, "confirm?action=erase")
 	s.get(http.StatusNotFound, "cause?id=unknown")

@@ -69,7 +69,7 @@ func TestGroupPageShowsStoredSettingsAndCallsTheRestUnknown(t *testing.T) {
 	s.exec(`INSERT INTO seambus_retentions (grp, topic, ids, dead, discarded, expire_versions, types) VALUES ('shipping', 'orders', ?, 0, 0, 0, ?)`,
 		int64(72*time.Hour), `{"ignored":{"<b>placed":false,"paid":true,"":true}}`)
 	s.has(s.get(http.StatusOK, "subscription?group=shipping"), "Group shipping on orders", "Handles</dt><dd>&lt;b&gt;placed<", "Ignores</dt><dd>paid, all other types<",
-		"handled ids</dt><dd>3 days", "Keeps dead letters</dt><dd>forever", "Members</dt><dd>unknown", "Lag</dt><dd>unknown")
+		"handled IDs</dt><dd>3 days", "Keeps dead letters</dt><dd>forever", "Members</dt><dd>unknown", "Lag</dt><dd>unknown")
 	s.get(http.StatusNotFound, "subscription")
 	s.get(http.StatusNotFound, "subscription?s=other&group=other")
 }
@@ -241,7 +241,7 @@ func TestGroupPageShowsEachMemberWithItsSettingsAndItsCalls(t *testing.T) {
 		page := s.get(http.StatusOK, shippingPage)
 		s.has(page, "<strong>web-1/7</strong>", "Seambus v1.2.3", "timeout 40s · concurrency 12 · 4 attempts, at most 1m0s apart", "It reports no slow call",
 			`overdue</span> handler with <a href="event?id=a1">`, "&lt;b&gt;41", "48 seconds ago", `running</span> handler with <a href="event?id=a2">`,
-			"oldest of 9 slow calls", "a call hangs")
+			"oldest of 9 slow calls", "handler hangs")
 		s.lacks(page, "<b>", "all other types")
 	})
 }

@@ -58,7 +58,7 @@ func TestListExportAndOrdersTakeTheNarrowedLetters(t *testing.T) {
 		s.has(s.order(list, url.Values{"action": {"redrive"}}), "Done: 2 of 2")
 		s.has(s.order(s.get(http.StatusOK, "letters?group=shipping&type=order.shipped&key=4&since=1h"), url.Values{"action": {"discard"}}), "Done: 1 of 1")
 		s.wantIDs(inbox.StateDead, "b")
-		s.has(s.click(s.get(http.StatusOK, "dead"), "Discarded letters"), "1 to 1 of 1 discarded letter", `href="event?id=d"`)
+		s.has(s.click(s.get(http.StatusOK, "dead"), "Discarded dead letters"), "1 to 1 of 1 discarded dead letter", `href="event?id=d"`)
 		for _, query := range []string{"until=1h", "group=billing", "type=order.paid", "error=_"} {
 			s.has(s.get(http.StatusOK, "letters?"+query), "No dead letters match")
 		}
@@ -75,7 +75,7 @@ func TestWrongSelectionIsRefused(t *testing.T) {
 	} {
 		s.has(s.get(http.StatusBadRequest, "confirm?action=discard&"+query), want)
 	}
-	s.has(s.do(http.StatusBadRequest, http.MethodPost, "act", url.Values{"action": {"discard"}, "why": {"test"}, "rate": {"1"}}), "not that of a confirmation")
+	s.has(s.do(http.StatusBadRequest, http.MethodPost, "act", url.Values{"action": {"discard"}, "why": {"test"}, "rate": {"1"}}), "confirmation form is invalid")
 	s.get(http.StatusNotFound, "confirm?action=discard&n=99")
 	s.wantIDs(inbox.StateDead, "a")
 }
@@ -88,7 +88,7 @@ func TestOrderTakesWhatItsConfirmationShowed(t *testing.T) {
 	s.Die("b", "2", "no warehouse")
 	s.Die("c", "3", "no warehouse")
 	page := s.get(http.StatusOK, "confirm?action=discard")
-	s.has(page, `id="count">3 dead letters<`, "shipping</a> on orders", `href="event?id=c"`, "1 event behind them will go on")
+	s.has(page, `id="count">3 dead letters<`, "shipping</a> on orders", `href="event?id=c"`, "1 event behind them will be unblocked")
 
 	_, err := s.Inbox.Redrive(t.Context(), inbox.Order{Filter: inbox.Filter{ID: "c"}, By: "bob", Why: "test"})
 	must(t, err)
@@ -115,9 +115,9 @@ func TestEventsBehindALetterHaveAList(t *testing.T) {
 		s.has(list, "1 to 2 of 2 waiting events", `href="event?id=a2"`)
 		s.lacks(list, `name="action"`)
 	}
-	waiting := s.click(s.get(http.StatusOK, shippingPage), "Show the events that wait")
-	s.lacks(waiting, "No event waits")
-	s.has(s.click(waiting, "Show them"), "1 to 3 of 3 held events")
+	waiting := s.click(s.get(http.StatusOK, shippingPage), "Show waiting events")
+	s.lacks(waiting, "No event is waiting")
+	s.has(s.click(waiting, "Show them"), "1 to 3 of 3 blocked events")
 }
 
 func TestListHasANextPageOnlyIfALetterIsThere(t *testing.T) {

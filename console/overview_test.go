@@ -50,9 +50,9 @@ func TestOverviewDoesNotWaitForASilentBroker(t *testing.T) {
 func TestOverviewWithoutABrokerIsNotGreen(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
-	s.has(s.get(http.StatusOK, "./"), "Status: unknown", "No group is known")
+	s.has(s.get(http.StatusOK, "./"), "Status: unknown", "No consumer group is known")
 	s.Handle("a")
-	s.has(s.get(http.StatusOK, "./"), "Status: unknown", "Its lag is unknown")
+	s.has(s.get(http.StatusOK, "./"), "Status: unknown", "The group's lag is unknown")
 }
 
 var nextLink = regexp.MustCompile(`rel="next" href="([^"]+)"`)

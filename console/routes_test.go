@@ -26,7 +26,7 @@ func TestEveryRouteRefusesUsersWithoutItsRight(t *testing.T) {
 		}
 		for _, user := range []console.User{{Name: "bob", Reads: true}, {Name: " ", Reads: true, Changes: true}} {
 			s.User = user
-			s.has(s.do(http.StatusForbidden, method, link, nil), "not change anything")
+			s.has(s.do(http.StatusForbidden, method, link, nil), "read-only access")
 		}
 	}
 }

@@ -32,7 +32,7 @@ func TestOverviewCountsTheLastHour(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	s.has(s.get(http.StatusOK, "./"), `"Handled lately">5 <small class="soft">in 1 hour<`, `"Recorded lately">2 <small class="soft">in 1 hour<`, "No problems.")
+	s.has(s.get(http.StatusOK, "./"), `"Recently handled">5 <small class="soft">in 1 hour<`, `"Recently recorded">2 <small class="soft">in 1 hour<`, "No problems.")
 
 	// The overview reads 3,000 events. It says how long these took, and projects nothing.
 	_, err := s.DB.Exec(`INSERT INTO seambus_inbox (grp, source, event_id, topic, partition_key, handled_at)
@@ -40,7 +40,7 @@ SELECT 'shipping', 'shop', 'h' || n, 'orders', '', ? FROM `+dialecttest.Numbers(
 	if err != nil {
 		t.Fatal(err)
 	}
-	if page := s.get(http.StatusOK, "./"); !regexp.MustCompile(`"Handled lately">3,000 <small class="soft">in 2\d minutes<`).MatchString(page) {
+	if page := s.get(http.StatusOK, "./"); !regexp.MustCompile(`"Recently handled">3,000 <small class="soft">in 2\d minutes<`).MatchString(page) {
 		t.Errorf("the page lacks the count and its time:\n%s", page)
 	}
 }

@@ -14,12 +14,12 @@ func TestMissingEventsMakeTheOverviewRed(t *testing.T) {
 	t.Parallel()
 	var latest atomic.Pointer[verify.Report]
 	s := newSite(t, console.WithVerification(latest.Load))
-	s.has(s.get(http.StatusOK, "verify"), "still runs")
+	s.has(s.get(http.StatusOK, "verify"), "is still running")
 	s.has(s.get(http.StatusOK, "./"), "cannot tell")
 	latest.Store(&verify.Report{Status: verify.Missing, Groups: []verify.Group{
 		{Topic: "orders", Group: "shipping", Status: verify.Missing, KeptFrom: time.Now(), Missing: 205, MissingEvents: []verify.Event{{ID: "<b>"}}},
 	}})
-	s.has(s.get(http.StatusOK, "./"), "Status: critical", "lacks events")
+	s.has(s.get(http.StatusOK, "./"), "Status: critical", "Events are missing from")
 	s.has(s.get(http.StatusOK, "verify"), "205 missing", `"state">events missing`, "0 dead letters", "Not checked", "&lt;b&gt;")
 }
 

@@ -17,7 +17,7 @@ import (
 func TestUsersWithTheRightMoveAWaitingEvent(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
-	s.has(s.get(http.StatusOK, "waiting"), "No event waits")
+	s.has(s.get(http.StatusOK, "waiting"), "No event is waiting")
 	msg := message.NewMessage("a", nil)
 	msg.Metadata = message.Metadata{event.MetaID: "a", header.Type: "order.shipped", header.Source: "shop"}
 	msg.SetContext(transport.WithDelivery(t.Context(), &transport.Delivery{Topic: "orders", Group: "shipping"}))
@@ -40,7 +40,7 @@ func TestUsersWithTheRightMoveAWaitingEvent(t *testing.T) {
 	s.has(s.get(http.StatusOK, "waiting"), ">now</time>")
 	order.Set("action", "give-up")
 	s.do(http.StatusOK, http.MethodPost, "move", order)
-	s.has(s.get(http.StatusOK, "event?id=a"), "Given up after 3 attempts")
+	s.has(s.get(http.StatusOK, "event?id=a"), "Failed after 3 attempts")
 	s.has(s.get(http.StatusOK, "audit"), "try-now", "give-up", "ticket 812")
-	s.has(s.do(http.StatusConflict, http.MethodPost, "move", order), "no longer waits")
+	s.has(s.do(http.StatusConflict, http.MethodPost, "move", order), "no longer waiting")
 }

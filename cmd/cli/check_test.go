@@ -76,7 +76,7 @@ func TestCheckSetsItsExitCode(t *testing.T) {
 		{[]string{"--config", bad}, exitWrong, "wrong  " + bad + ":4: outboxes.default: tables are at version 0, want " + last + ": run seambus migrate up"},
 		{[]string{"--config", bad}, exitWrong, "bad.yaml: 1 problem\n"},
 		{[]string{"--config", good, "--set", "transport=memroy"}, exitWrong, `has no driver in this program: did you mean "memory"? Otherwise pass its driver`},
-		{[]string{"--config", bad, "--set", "outboxes.default.migrate=true"}, exitOK, "and go to " + last + " at the start"},
+		{[]string{"--config", bad, "--set", "outboxes.default.migrate=true"}, exitOK, "and will be migrated to " + last + " at startup"},
 		{[]string{"--config", bad, "--offline"}, exitOK, "no problems"},
 		{[]string{"--config", good, "--set", "inbox.retention=1"}, exitWrong, "--set inbox.retention: inbox.retention: \"1\" is not a duration"},
 		{[]string{"--config", filepath.Join(dir, "none.yaml")}, exitUsage, "no such file"},
@@ -154,7 +154,7 @@ func TestCheckWarnsOfAVariableThatSetsNoKey(t *testing.T) {
 	}
 	t.Setenv("SEAMBUS_TIMEOUT", "3s")
 	code, out, errOut := call(t, "check", "--config", file, "--offline")
-	want := "warn   SEAMBUS_TIMEOUT: is not a key of the configuration: did you mean SEAMBUS_DEFAULTS_TIMEOUT?\n" + file + ": 1 warning\n"
+	want := "warn   SEAMBUS_TIMEOUT: is not a known setting: did you mean SEAMBUS_DEFAULTS_TIMEOUT?\n" + file + ": 1 warning\n"
 	if code != exitOK || out != want || errOut != "" {
 		t.Errorf("exit code %d, %s, got\n%s\nwant\n%s", code, errOut, out, want)
 	}

@@ -250,7 +250,7 @@ func TestOnlyABrokerThatWasInUseCanHaveLostEvents(t *testing.T) {
 	}
 	for name, part := range map[string]string{"outbox": producer, "inbox": consumer("billing")} {
 		write("moved-"+name, onLog+"topics: {orders: {transport: new, from: sql}}\n"+part)
-		out := l.prints("status", exitUnknown, "Its new broker lacks topic")
+		out := l.prints("status", exitUnknown, "The group's new broker is missing topic")
 		out += l.prints("create", exitOK, "created topic")
 		if strings.Contains(out, "lost") || strings.Contains(out, "warn") {
 			t.Errorf("a change of broker with the %s:\n%s", name, out)

@@ -86,7 +86,7 @@ subscriptions: {orders/billing: {}}
 	runEach(t, stack.Bus().Run)
 	status(exitOK, `orders +0 +\S+ +1\n`)
 	succeeds(t, stack.Bus().Shutdown(t.Context()))
-	status(exitWrong, "No process of the group runs")
+	status(exitWrong, "The group has no live members")
 	for line, readOnly := range map[string]bool{
 		"relay": false, "drill all": false, "status": true, "verify": true, "metrics --listen 127.0.0.1:0": true,
 		"console --listen 127.0.0.1:0 --verify-every 1h": true,

@@ -57,7 +57,7 @@ var fateCases = []fateCase{
 	{state: fate.NotDue, tables: scheduledRow, verify: `"status": "complete"`, kept: true, swap: swapFinished},
 	{
 		state: fate.Unpublished, tables: publishedRow + `UPDATE seambus_outbox SET state = 0, published_at = NULL`,
-		verify: `"on_its_way": 1`, kept: true, status: "Events are not published", swap: swapUnfinished,
+		verify: `"on_its_way": 1`, kept: true, status: "Events are not being published", swap: swapUnfinished,
 	},
 	{state: fate.OnItsWay, tables: publishedRow, needsVerify: true, verify: `"on_its_way": 1`, kept: true, swap: swapUnfinished},
 	{state: fate.Applied, tables: publishedRow + handledID, verify: `"applied": 1`, swap: swapFinished},
@@ -65,7 +65,7 @@ var fateCases = []fateCase{
 		state: fate.Ignored, tables: publishedRow + `UPDATE seambus_retentions SET types = '{"ignored":{"due":true}}'`,
 		verify: `"ignored": 1`, swap: swapFinished,
 	},
-	{state: fate.Stored, tables: publishedRow + deadLetterRow, verify: `"dead": 1`, kept: true, status: "It has given up", swap: swapFinished},
+	{state: fate.Stored, tables: publishedRow + deadLetterRow, verify: `"dead": 1`, kept: true, status: "Redrive or discard the dead letters", swap: swapFinished},
 	{
 		state: fate.Discarded, tables: publishedRow + deadLetterRow + `UPDATE seambus_parked SET state = 'discarded'`,
 		verify: `"discarded": 1`, swap: swapFinished,
@@ -125,14 +125,14 @@ func (c *fateCase) check(r *runbook, group string) {
 	r.run("trace e"+shop, exitOK, fmt.Sprintf("source shop\n  group %s:  %s", group, traced))
 
 	_, out, _ := call(r.T, r.args("status"+shop)...)
-	for _, problem := range []string{"Events are not published", "It has given up"} {
+	for _, problem := range []string{"Events are not being published", "Redrive or discard the dead letters"} {
 		if strings.Contains(out, problem) != (problem == c.status) || strings.Contains(out, "group "+group) == (c.state == fate.Retired) {
 			r.Errorf("status, want the problem %q:\n%s", c.status, out)
 		}
 	}
 	_, out, errOut := call(r.T, r.args("swap status --config moving.yaml")...)
 	wantText(r.T, out+errOut, c.swap)
-	if strings.Contains(out, "no given outbox") {
+	if strings.Contains(out, "no configured outbox") {
 		r.Errorf("swap status finds no producer:\n%s", out)
 	}
 

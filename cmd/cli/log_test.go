@@ -127,7 +127,7 @@ func TestStatusSaysToRemoveTheOldGroupOfAMovedTopic(t *testing.T) {
 	if _, err := db.ExecContext(t.Context(), `INSERT INTO seambus_log_groups (topic, grp, seen_at) VALUES ('orders', 'billing', 0)`); err != nil {
 		t.Fatal(err)
 	}
-	want("status --config other.yaml", exitWrong, "The group may belong to another service")
+	want("status --config other.yaml", exitWrong, "If it belongs to another service")
 	// Unknown, because nothing shows the members on the new broker.
-	want("status --config other.yaml --config moved.yaml", exitUnknown, "warning: billing, group billing on orders: It uses another broker")
+	want("status --config other.yaml --config moved.yaml", exitUnknown, "warning: billing, group billing on orders: The group uses another broker")
 }

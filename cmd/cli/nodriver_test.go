@@ -55,7 +55,7 @@ func wantAnswers(t *testing.T, file string, driver transport.Driver, answers []p
 
 func TestCommandsWorkWithoutTheDriverOfTheirFile(t *testing.T) {
 	t.Parallel()
-	const refusal = "needs the broker, but has no driver for pigeon: build the command"
+	const refusal = "needs the broker, but has no driver for pigeon: build the CLI"
 	wantAnswers(t, pubSubFile(t), nil, []pubSubAnswer{
 		{"check", exitOK, `(?s)ok +inbox.*unknown .*no driver for pigeon.*no problems, 1 unknown`},
 		{"check --offline", exitOK, "no driver for pigeon"},

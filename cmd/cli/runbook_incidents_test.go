@@ -66,7 +66,7 @@ func TestRunbooksForAStoppedGroup(t *testing.T) {
 	follow(t, "Check the status", func(r *runbook) {
 		r.stop("billing")
 		r.publish("a2")
-		r.next(exitWrong, "No process of the group runs")
+		r.next(exitWrong, "The group has no live members")
 		r.ask("the stop", "stopped")
 		r.turnTo("A consumer has stopped")
 		r.start("billing")
@@ -112,7 +112,7 @@ func TestRunbooksForAFailingGroup(t *testing.T) {
 func TestRunbookForACalledSystemThatIsDown(t *testing.T) {
 	testlevel.All(t)
 	follow(t, "A dependency is down", func(r *runbook) {
-		r.pauseWhile(bus.Unavailable(errors.New("connection refused")), "Bring that system back")
+		r.pauseWhile(bus.Unavailable(errors.New("connection refused")), "Restore the dependency")
 	})
 }
 
@@ -162,7 +162,7 @@ func TestRunbookForALateGroup(t *testing.T) {
 		await.Virtual(time.Minute) // the long call takes the only place
 		r.publish("a2")
 		r.ask("steps 1 and 2")
-		r.run("status"+shopAndBilling, exitWrong, "run within their timeout")
+		r.run("status"+shopAndBilling, exitWrong, "are within their timeout")
 		r.configure("billing", "defaults: {timeout: 6h}")
 		r.deploy("billing")
 		r.ask("step 3")

@@ -115,7 +115,7 @@ func TestNoRolloutOfAChangeOfBrokerRaisesAnAlarm(t *testing.T) {
 				r.roll(order, 1, 0, 1)
 				r.awaitChange("remove from: sql")
 				r.roll(order, 4, 0, 1, 4)
-				wantText(r.T, r.alarms("the files are two steps behind", nil, 0), "unknown: billing: It has moved to the transport new")
+				wantText(r.T, r.alarms("the files are two steps behind", nil, 0), "unknown: billing: The group has moved to transport new")
 				r.roll(order, 6, 4, 6)
 				r.wantNoWarning()
 				wantText(r.T, r.log.String(), "relay waits for the end of a rollout", "relay no longer waits")
@@ -148,7 +148,7 @@ func TestMessagesOnTheBrokerThatAGroupDoesNotReadAreNotAlwaysCopies(t *testing.T
 	inRollout(t, func(r *rollout) {
 		r.deploy("shop")
 		r.flows()
-		wantText(r.T, r.run("status"+shopAndBilling, exitOK), "Messages wait on its new broker")
+		wantText(r.T, r.run("status"+shopAndBilling, exitOK), "Messages are waiting on the group's new broker")
 		r.run("status --config billing.yaml", exitUnknown, "Add the configuration of each producer")
 
 		r.atStep("shop", 4) // too early
@@ -158,7 +158,7 @@ func TestMessagesOnTheBrokerThatAGroupDoesNotReadAreNotAlwaysCopies(t *testing.T
 		await.Virtual(170 * time.Second)
 		r.run("status"+shopAndBilling, exitOK)
 		await.Virtual(20 * time.Second)
-		r.run("status"+shopAndBilling, exitWrong, "no progress was seen", "Messages wait on its new broker")
+		r.run("status"+shopAndBilling, exitWrong, "no progress was seen", "Messages are waiting on the group's new broker")
 	})
 }
 

@@ -42,7 +42,7 @@ func TestCommandShowsAndRunsASchedule(t *testing.T) {
 	run("", exitFailed, "is off", order("report1")...)
 	first, _, _ := strings.Cut(run("", exitOK, "requested: event ", order("report")...), "\n")
 	run("", exitOK, "already "+first, order("report")...)
-	run("", exitOK, "Waits for a process", "schedule", "show", "report")
+	run("", exitOK, "Waiting for a process", "schedule", "show", "report")
 	run("", exitOK, `"waits": true`, "schedule", "show", "report", "--json")
 	run("", exitOK, "prices", "outbox", "audit")
 }

@@ -227,7 +227,7 @@ func TestARunningSystemMovesBetweenTwoKafkaClusters(t *testing.T) {
 	billing := m.groups[0]
 	m.deploy(m.moving("kafka", "east"))
 	m.status(exitOK, "remove from: kafka")
-	m.command(exitUnknown, "also name the service that publishes it", "swap", "status", "--record", "--config", billing.file)
+	m.command(exitUnknown, "add the config file of the service that publishes it", "swap", "status", "--record", "--config", billing.file)
 	m.command(exitUnknown, "no group", "swap", "status", "--config", m.shop.file)
 
 	t.Log("back with the old files, and forward again")

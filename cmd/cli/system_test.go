@@ -223,7 +223,7 @@ func TestCheckAndStatusFindSeparateLogs(t *testing.T) {
 	shop := l.write("shop", "shop", "shop-log", onLog+producer)
 	l.prints("check --timeout 2m", exitOK, "unknown  it is unknown who publishes to orders/billing of billing.yaml", "billing.yaml: no problems, 1 unknown")
 	l.start(shop)
-	wants := []string{"shop.yaml publishes orders to the log in sqlite://shop-log.db, and orders/billing of billing.yaml reads the log in sqlite://billing-log.db", "needs one database"}
+	wants := []string{"shop.yaml publishes orders to the log in sqlite://shop-log.db, and orders/billing of billing.yaml reads the log in sqlite://billing-log.db", "requires one database"}
 	l.prints("check --timeout 2m", exitWrong, wants...)
 	l.prints("status", exitWrong, wants...)
 }
@@ -416,7 +416,7 @@ func TestStatusNamesASkippedStepOfAChangeOfBroker(t *testing.T) {
 	succeeds(t, err)
 	defer db.Close()
 	await.Success(t, "the group has stored its transport", func() error { return db.QueryRow("SELECT topic FROM seambus_routes").Scan(new(string)) })
-	printsAll(t, exitWrong, []string{"status", "--config", file}, "Events may wait on another broker", "transport: kafka, from: sql")
+	printsAll(t, exitWrong, []string{"status", "--config", file}, "Events may be waiting on another broker", "transport: kafka, from: sql")
 }
 
 func TestStatusNamesAGroupWhoseFileHasOnlyADroppedBroker(t *testing.T) {

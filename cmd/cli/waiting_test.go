@@ -38,6 +38,6 @@ func TestOperatorSeesAndMovesAWaitingEvent(t *testing.T) {
 		return i.count(`SELECT count(*) FROM seambus_parked WHERE waiting LIKE '%"attempts":2%'`) == 1
 	})
 	wantText(t, i.command(exitOK, order("give-up", "--all")...), "done: 1")
-	wantText(t, i.command(exitOK, "trace", e.EventID()), "retried", "attempts ended", "ticket 812", "given up after 2 attempts")
+	wantText(t, i.command(exitOK, "trace", e.EventID()), "retried", "attempts ended", "ticket 812", "dead-lettered after 2 attempts")
 	wantText(t, i.command(exitNoRow, order("try-now", "--id", e.EventID())...), "no such waiting event", "its state is dead")
 }

@@ -45,5 +45,5 @@ func TestKeyWatchIsMigratedAndChecked(t *testing.T) {
 func TestMistakesInTheKeyWatchAreReportedTogether(t *testing.T) {
 	t.Parallel()
 	_, err := (&configFlags{file: writeConfig(t, "version: 1\ntransport: memory\nwatch: [orders/g]\n")}).load()
-	configtest.WantAll(t, fmt.Sprint(err), "add the key inbox", "add the key service", `"orders/g" does not name a topic`)
+	configtest.WantAll(t, fmt.Sprint(err), "add the inbox setting", "add the service setting", `"orders/g" is not a valid topic name`)
 }

@@ -44,7 +44,7 @@ func TestAsyncAPI(t *testing.T) {
 			t.Fatal(err)
 		}
 		for _, want := range []string{
-			`"receive-orders-billing"`, `"send-orders"`, `"send-moved"`, `"#/channels/orders/messages/order.placed"`, `"Events with the same key keep their order. Format: {tenant}/`,
+			`"receive-orders-billing"`, `"send-orders"`, `"send-moved"`, `"#/channels/orders/messages/order.placed"`, `"Events with the same key are delivered in order. Format: {tenant}/`,
 			`"contentType": "application/protobuf"`, `"$ref": "#/components/messages/moved.order.placed/payload/schema"`,
 		} {
 			if !strings.Contains(string(doc), want) {

@@ -220,7 +220,7 @@ func TestRequestWaitsForAProcessAndExpires(t *testing.T) {
 		s.run(schedules.Order{By: "ann", Why: "prices"}, false)
 		s.pass(20 * time.Minute)
 		s.run(schedules.Order{By: "bob", Why: "nothing happens"}, true)
-		if o := s.latest().Occurrences[0]; !o.Waits || !strings.Contains(o.Text, "has the schedule turned on") {
+		if o := s.latest().Occurrences[0]; !o.Waits || !strings.Contains(o.Text, "has the schedule enabled") {
 			s.Errorf("without a process the request is %+v", o)
 		}
 		stop := s.start()

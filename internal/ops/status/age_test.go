@@ -185,7 +185,7 @@ func TestTheEventsOfAPausedGroupExplainTheCount(t *testing.T) {
 func TestAFreshEventDoesNotExplainAMessageThatHangs(t *testing.T) {
 	withShop(t, 0, func(s *shop) {
 		s.flow(1)
-		s.want(1, "unknown unknown {1 -1ns 1}", "Add the configuration of each producer, if one is missing. Otherwise ask again")
+		s.want(1, "unknown unknown {1 -1ns 1}", "Add the configuration of each producer, if one is missing. Otherwise check again")
 		s.publish(2, "order.placed")
 		s.want(2, "unknown unknown {2 -1ns 1}", "Add the configuration of each producer")
 	})
@@ -249,7 +249,7 @@ func TestARepairKeepsTheAgeOfAnEventUntilItIsHandled(t *testing.T) {
 			return add(placedMessage(2), "")
 		}, "ada", "test"))
 		await.Virtual(27 * time.Second)
-		s.want(0, "warning retrying {1 3m40s 1}", "a repair has stored")
+		s.want(0, "warning retrying {1 3m40s 1}", "stored by a repair")
 
 		s.exec(`UPDATE seambus_backfills SET position = ''`) // the past events of a backfill are not late
 		s.want(0, "fine {1 27s 1}", "")
@@ -289,7 +289,7 @@ func TestEventsFromBeforeTheGroupGiveNoAgeButMayWait(t *testing.T) {
 		await.Virtual(time.Second)
 		s.want(2, "unknown unknown {2 -1ns 1}", "before the group began")
 		s.want(1, "fine {1 2s 1}", "") // the count leaves no room for them
-		s.want(2, "unknown unknown {2 -1ns 1}", "do not explain")
+		s.want(2, "unknown unknown {2 -1ns 1}", "do not account for")
 	})
 }
 
@@ -363,7 +363,7 @@ func TestASearchThatTimesOutDoesNotClaimTooManyRows(t *testing.T) {
 			return open(ctx)
 		}
 		s.watcher = NewWatcher([]fleet.Service{s.service})
-		s.want(1, "unknown unknown {1 -1ns 1}", "has not ended in time")
+		s.want(1, "unknown unknown {1 -1ns 1}", "timed out")
 	})
 }
 

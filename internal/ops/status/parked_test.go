@@ -138,11 +138,11 @@ func TestParkedEventsAreExplainedOnEachDatabase(t *testing.T) {
 		behind.UUID, behind.Metadata[event.MetaID] = "behind", "behind"
 		_, err = in.Middleware("mail")(nil)(behind)
 		must(t, err)
-		if got := fmt.Sprint(want("a held event", false, false).Problems); !strings.Contains(got, "Behind the dead letters, 1 event waits.") {
+		if got := fmt.Sprint(want("a held event", false, false).Problems); !strings.Contains(got, "The dead letters block 1 later event.") {
 			t.Errorf("the held event is missing in %s", got)
 		}
 		exec(`DELETE FROM seambus_parked WHERE state = 'held'`)
-		const dead = "It has given up 3 events. The largest cause has 2 of them: no address for … in order …."
+		const dead = "The group has 3 dead letters. The most common cause accounts for 2 of them: no address for … in order …."
 		if got := fmt.Sprint(want("a delay and dead letters", false, false).Problems); !strings.Contains(got, dead) {
 			t.Errorf("got %s, want %s", got, dead)
 		}

@@ -69,7 +69,7 @@ func TestOnlyWhatWasSeenToBeFinishedIsReady(t *testing.T) {
 		"a retry is in the inbox": {func(_ *facts, g *group) { g.Status, g.OnItsWay, g.InInbox = verify.Waiting, 1, 1 }, Ready, "reads b"},
 		"a row is unpublished":    {func(_ *facts, g *group) { g.Status, g.OnItsWay, g.InInbox = verify.Waiting, 2, 1 }, Waiting, "has not finished 1"},
 		"the comparison doubts":   {func(_ *facts, g *group) { g.Doubts = []string{"no answer"} }, Unknown, "no answer"},
-		"a producer is not named": {func(_ *facts, g *group) { g.Orphans = 1 }, Unknown, "that no outbox has"},
+		"a producer is not named": {func(_ *facts, g *group) { g.Orphans = 1 }, Unknown, "that are in no outbox"},
 		"the group has no inbox":  {func(_ *facts, g *group) { g.progress = nil }, Unknown, "has no inbox"},
 	} {
 		f := passed()

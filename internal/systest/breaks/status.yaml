@@ -1,7 +1,7 @@
 - promise: A stopped consumer is reported as critical.
   file: internal/ops/status/judge.go
-  old: Critical, "stopped", "No process of the group runs. 
-  new: Warning, "stopped", "No process of the group runs. 
+  old: Critical, "stopped", "The group has no live members. 
+  new: Warning, "stopped", "The group has no live members. 
   package: internal/ops/status
   test: TestOnlyWhatWasSeenToWorkIsFine
 

@@ -101,11 +101,11 @@ func TestBrowserKeepsTicksAcrossPages(t *testing.T) {
 	}
 	b.run(tick("e1"), tick("e2"), tick("e3"), chromedp.Click(`.next`))
 	b.shows(".position", "51 to 55 of 55")
-	b.shows("#elsewhere", "3 dead letters ticked")
+	b.shows("#elsewhere", "3 dead letters selected")
 	b.run(tick("e52"), chromedp.Click(`.previous`))
-	b.shows("#elsewhere", "1 dead letter ticked")
+	b.shows("#elsewhere", "1 dead letter selected")
 	b.run(tick("e2"), chromedp.Click(`.next`)) // removes the tick
-	b.shows("#elsewhere", "2 dead letters ticked")
+	b.shows("#elsewhere", "2 dead letters selected")
 	b.run(chromedp.Click(`button[value=discard]`))
 	b.carryOut("3 dead letters")
 	wantIDs(t, s, inbox.StateDiscarded, "e1 e3 e52")
@@ -118,7 +118,7 @@ func TestBrowserNamesTheLetterThatItDiscards(t *testing.T) {
 	b.shows("#events", "e1", "order.shipped")
 	b.shows("#groups", "shipping on orders")
 	b.shows("#errors", "the depot does not answer")
-	b.shows("#effects", "1 event behind them will go on")
+	b.shows("#effects", "1 event behind them will be unblocked")
 	b.carryOut("1 dead letter")
 	wantIDs(t, s, inbox.StateDiscarded, "e1")
 }

@@ -31,7 +31,7 @@ func TestBrowserRunsAScheduleNow(t *testing.T) {
 			b.is("the latest events are there", `document.querySelectorAll(".answers strong").length === 2`)
 			look("before")
 			b.run(chromedp.SendKeys(`#why`, "the prices were wrong"), chromedp.Click(`.order button`))
-			b.is("the request waits", `document.querySelector(".event .notice").textContent.startsWith("Waits for a process")`)
+			b.is("the request waits", `document.querySelector(".event .notice").textContent.startsWith("Waiting for a process")`)
 			look("waiting")
 			id := serve()
 			s.Handle(id)

@@ -43,7 +43,7 @@ func TestStatusNamesTheErrorOfABadRelease(t *testing.T) {
 WHERE (first #>> '{}')::timestamptz < now() - interval '6 seconds'`) > 0
 			})
 			out, code := w.command("status")
-			for _, want := range []string{"group tracking on parcels: It fails, and handles nothing.", "events have failed since 20", "no carrier for parcel …"} {
+			for _, want := range []string{"group tracking on parcels: The group is failing, and handles no events.", "events have failed since 20", "no carrier for parcel …"} {
 				if code != 6 || !strings.Contains(out, want) {
 					t.Fatalf("status has exited with %d, and must say %q:\n%s", code, want, out)
 				}

@@ -110,7 +110,7 @@ func TestDeletedPartIsNamedRestoredAndRepaired(t *testing.T) {
 				if d.silent {
 					publish()
 				}
-				says(6, "status", "The broker lacks "+d.missing, runbook)
+				says(6, "status", "The broker is missing "+d.missing, runbook)
 
 				for _, p := range []*process{a, b} {
 					_ = p.cmd.Process.Signal(syscall.SIGTERM) // on sql it has ended

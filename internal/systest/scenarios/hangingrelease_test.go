@@ -34,7 +34,7 @@ func TestStatusNamesTheCallsOfAReleaseThatHangs(t *testing.T) {
 				return w.count(`SELECT count(*) FROM seambus_rates WHERE jsonb_path_exists(shares::jsonb, '$.*.member.calls ? (@.overdue > 1 && @.overdue == @.slow)')`) > 0
 			})
 			out, code := w.command("status")
-			for _, want := range []string{"group printing on labels: Its handlers hang, and it handles nothing.", "with the event "} {
+			for _, want := range []string{"group printing on labels: The group's handlers hang, so no events are being handled.", "on event "} {
 				if code != 6 || !strings.Contains(out, want) {
 					t.Fatalf("status has exited with %d, and must say %q:\n%s", code, want, out)
 				}

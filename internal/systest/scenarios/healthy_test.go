@@ -117,7 +117,7 @@ func (w *world) awaitCounts() {
 			return false
 		}
 		out, _ := w.command("status")
-		return !strings.Contains(out, "Its lag is unknown")
+		return !strings.Contains(out, "The group's lag is unknown")
 	})
 }
 

@@ -45,7 +45,7 @@ func TestCheckWarnsOfAReplacedTransportBeforeItIsDeployed(t *testing.T) {
 		shop.transport = link
 		found, err := config.Examine(t.Context(), shop.file("subscriptions: {orders/kitchen: {}}"))
 		must(t, err)
-		if got := strings.Count(fmt.Sprint(found.Warnings), "has used a broker of the kind sql"); got != want {
+		if got := strings.Count(fmt.Sprint(found.Warnings), "previously used a sql broker"); got != want {
 			t.Errorf("%s: %d warnings, want %d: %v", link, got, want, found.Warnings)
 		}
 	}

@@ -54,7 +54,7 @@ func TestCheckNamesWhatIsMissingOnServers(t *testing.T) {
 
 		seen, wrong := examine(t, text("orders", ", migrate: true"), config.WithDatabase("main", db))
 		configtest.WantAll(t, wrong, "inbox: tables") // and no error about the outbox, whose tables the program creates
-		configtest.WantAll(t, fmt.Sprint(seen), fmt.Sprintf("{outboxes.default tables are at version 0, and go to %d at the start}", len(steps)))
+		configtest.WantAll(t, fmt.Sprint(seen), fmt.Sprintf("{outboxes.default tables are at version 0, and will be migrated to %d at startup}", len(steps)))
 
 		db = d.Migrated(t, dialect.SetOutbox, dialect.SetInbox)
 		seen, wrong = examine(t, text("orders", ""), config.WithDatabase("main", db))
@@ -132,7 +132,7 @@ func TestCheckChangesNothing(t *testing.T) {
 	for range 2 {
 		seen, wrong := examine(t, "version: 1\ntransport: kafka://"+cluster.ListenAddrs()[0]+"?create.partitions=2\ndatabases:\n  new: {url: \"sqlite://"+
 			filepath.Join(dir, "new.db")+"\"}\n  old: {url: \"sqlite://"+old+"\"}\noutboxes: {a: {database: new}, b: {database: old}}\nsubscriptions: {orders/billing: {}}\n")
-		if wrong != "" || !strings.Contains(fmt.Sprint(seen), "new.db will be created at the start") {
+		if wrong != "" || !strings.Contains(fmt.Sprint(seen), "new.db will be created at startup") {
 			t.Errorf("%v: %s", seen, wrong)
 		}
 	}

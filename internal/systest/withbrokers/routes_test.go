@@ -51,7 +51,7 @@ func TestForceIsAWarning(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if text := fmt.Sprint(cfg.Warnings()); !strings.Contains(text, "topics.orders.force: turns off the checks") {
+	if text := fmt.Sprint(cfg.Warnings()); !strings.Contains(text, "topics.orders.force: disables the broker migration checks") {
 		t.Error(text)
 	}
 }
