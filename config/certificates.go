@@ -11,9 +11,9 @@ import (
 	"github.com/seambus/seambus/internal/login/tlsfiles"
 )
 
-// WithMySQLCertificates lets URLs of MySQL name PEM files like those of PostgreSQL: sslrootcert,
-// sslcert and sslkey. Give it mysql.RegisterTLSConfig. Each new connection reads the files, uses
-// TLS and verifies the server. By default these parameters are reported as a problem.
+// WithMySQLCertificates enables the PostgreSQL-style parameters sslrootcert, sslcert and sslkey in
+// MySQL URLs. Pass mysql.RegisterTLSConfig. Each new connection then rereads the PEM files, uses
+// TLS and verifies the server. Without this option, these parameters are an error.
 func WithMySQLCertificates(register func(name string, c *tls.Config) error) Option {
 	return option(func(c *options) { c.logins.registerTLS = register })
 }

@@ -13,14 +13,15 @@ import (
 	"github.com/seambus/seambus/transport"
 )
 
-// Create creates the missing topics, queues and subscriptions that a configuration names, on all its
-// brokers. It does so also if the transport's settings have no key create. It receives no message and
-// moves no group's position, so services may run meanwhile. Pass the same drivers as to [Open].
+// Create creates the configuration's missing topics, queues and subscriptions on all of its
+// brokers, regardless of the transport's create setting. It consumes no messages and moves no
+// group's position, so it is safe while services are running. Pass the same drivers as to [Open].
 //
-// If the configuration names no topic, the findings are empty.
+// If the configuration lists no topics, the findings are empty.
 //
-// Create returns all problems together in an [Error], and also then what it has changed. A transport
-// whose settings are not a [transport.Creator] is a problem. Create returns when ctx ends.
+// Create returns all problems together in an [Error], along with the changes that it did make. A
+// transport whose settings do not implement [transport.Creator] is reported as a problem. Create
+// returns early if ctx is canceled.
 func Create(ctx context.Context, cfg *Config, drivers ...transport.Driver) (Findings, error) {
 	c, err := cfg.reread(drivers)
 	if err != nil {

@@ -1,5 +1,5 @@
-// Package config opens the databases, outboxes, inbox, bus and broker that one file describes. To
-// use another broker, change one line of the file. Most services call it through seambus.Open.
+// Package config opens the databases, outboxes, inbox, bus and broker described by a YAML config
+// file, so that switching brokers is a one-line change. Most services use it through seambus.Open.
 //
 //	version: 1
 //	service: fulfillment
@@ -17,24 +17,25 @@
 //	bus.Handle(stack.Bus(), Orders, "fulfillment", ...)
 //	err = stack.Run(ctx)
 //
-// Environment variables override the file, and flags override both: SEAMBUS_TRANSPORT=memory, --set
-// outboxes.default.retention=24h (see [Set]). A secret must be a reference to an environment
-// variable or a file; a password in the file itself is refused. Secrets are never printed. All
-// problems are reported together, with file and line. docs/tables/configuration.md lists every key.
+// Environment variables (SEAMBUS_TRANSPORT=memory) override the file, and flags (--set
+// outboxes.default.retention=24h; see [Set]) override both. Secrets must be references to
+// environment variables or files: a plaintext password is rejected, and secrets are never printed.
+// All problems are reported together, with file and line. docs/tables/configuration.md lists every
+// setting.
 //
-// Drivers of other modules work in the same way as those of this module: see [transport.Driver].
-// The program must import the drivers of its databases, as for database/sql.
+// Third-party transports work like the built-in ones; see [transport.Driver]. As with database/sql,
+// the program must import its database drivers.
 //
-// # Secrets that rotate
+// # Secret rotation
 //
-// Each new connection to a database or to Kafka reads the files of its user, password, token and
-// certificates again. Any other change, such as a new host in a file that holds a URL, needs a
-// restart. While the file of a secret or a certificate is missing or invalid, the last good value
-// is used, and the log has a warning. The exceptions are sslrootcert, sslcert and sslkey in a
-// database's URL: without these files new connections fail.
+// Each new connection to a database or to Kafka rereads the files that contain its user, password,
+// token and certificates. Any other change, such as a new host in a file that contains a URL,
+// requires a restart. If a secret or certificate file is missing or invalid, Seambus logs a warning
+// and uses the last valid value. The exceptions are sslrootcert, sslcert and sslkey in a database
+// URL: without these files, new connections fail.
 //
-// Some connections are in use all the time, by a subscription or to receive PostgreSQL's
-// notifications. Seambus replaces these within 1.25 times max_lifetime. Handlers keep running
-// meanwhile, but a subscription needs a free connection in the pool to replace its old one. If your
-// program opens the pool itself, these connections are not replaced.
+// Subscriptions and PostgreSQL notification listeners use long-lived connections. Seambus replaces
+// these within 1.25 times max_lifetime. Handlers keep running meanwhile, but a subscription needs a
+// free connection in the pool for the replacement. If your program opens the pool itself, these
+// connections are not replaced.
 package config

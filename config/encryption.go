@@ -9,8 +9,8 @@ import (
 
 // Encryption configures the encrypted payloads of one topic; see [event.Topic.WithEncryption].
 type Encryption struct {
-	Keys        string `config:"keys,required" doc:"Directory with one file for each key. Producers also need the file current, with the name of the key for new events. It is read when a key is needed, so relays and commands work without it."`
-	AcceptPlain bool   `config:"accept_plain" doc:"Do not report unencrypted events, because a producer of the topic is not meant to encrypt. Default: they are handled, and health and seambus status report their producer."`
+	Keys        string `config:"keys,required" doc:"Directory with one file per encryption key. Producers also need a file named current that contains the name of the key for new events. The directory is read only when a key is needed, so relays and the CLI work without it."`
+	AcceptPlain bool   `config:"accept_plain" doc:"Do not report unencrypted events, for example because one of the topic's producers intentionally does not encrypt. Default: they are handled, and the health check and seambus status report their producer."`
 }
 
 // encrypted returns an option for each encrypted topic.

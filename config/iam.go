@@ -13,9 +13,8 @@ import (
 
 const rdsIAM = "rds_iam"
 
-// WithRDSIAM sets the function that signs tokens for databases with auth: rds_iam. Give it
-// rdsiam.Tokens(nil). It is called for each new connection. By default such a database is reported
-// as a problem.
+// WithRDSIAM sets the function that signs a token for each new connection to a database with auth:
+// rds_iam. Pass rdsiam.Tokens(nil). Without this option, such a database is an error.
 func WithRDSIAM(token func(ctx context.Context, region, address, user string) (string, error)) Option {
 	return option(func(c *options) { c.logins.token = token })
 }

@@ -20,14 +20,13 @@ import (
 	"github.com/seambus/seambus/internal/safetext/password"
 )
 
-// Problem is something that is wrong with a configuration. Its fields contain no secrets.
+// Problem describes one error or warning about a configuration. Its fields contain no secrets.
 type Problem struct {
 	// Where is the file, the environment variable or the flag that contains the value.
 	Where string `json:"where"`
 	// Line is the line in the file, from 1. It is zero if Where is not a file.
 	Line int `json:"line,omitempty"`
-	// Key is the full key, with dots between its parts. It is empty if the problem is the file as a
-	// whole.
+	// Key is the dotted path of the setting. It is empty if the problem concerns the whole file.
 	Key string `json:"key,omitempty"`
 	// Text says what is wrong. It includes the value, unless this is a secret.
 	Text string `json:"text"`
@@ -68,8 +67,8 @@ func (p Problem) String() string {
 	return b.String()
 }
 
-// Error contains all problems of a configuration, in the order of the file. [Load], [Open] and
-// [Stack.Run] return it; find it with errors.As.
+// Error lists all problems of a configuration, in file order. [Load], [Open] and [Stack.Run] return
+// it; use errors.As to inspect it.
 type Error struct{ Problems []Problem }
 
 // Unwrap returns the original errors of databases and brokers.

@@ -10,20 +10,21 @@ import (
 	"github.com/seambus/seambus/internal/store/watchstore"
 )
 
-// WithoutHandlers says that this process runs no handlers and no sagas, as a web process beside a
-// worker. Both can then use one file. By default a process must handle each subscription of the file.
+// WithoutHandlers declares that this process runs no handlers or sagas, so that a web process and a
+// worker can share one config file. By default, a process must handle every subscription in the
+// file.
 //
-// The process joins none of these groups, and [Stack.Run] returns an error if a handler is registered.
-// It still runs its relays, schedules and watchers. [Examine], [Create] and [Config.Describe] cover
-// the whole file. See docs/guide/jobs.md#a-web-process-and-a-worker.
+// The process joins none of these groups, and [Stack.Run] returns an error if a handler is
+// registered. Relays, schedules and watchers still run. [Examine], [Create] and [Config.Describe]
+// still cover the whole file. See docs/guide/jobs.md#a-web-process-and-a-worker.
 //
-// The transport memory cannot reach the worker. If a handler's topic uses it, the process runs no relay,
-// and the worker publishes its events.
+// The memory transport cannot reach another process. If a handler's topic uses it, this process
+// runs no relay, and the worker publishes its events instead.
 func WithoutHandlers() Option { return option(func(c *options) { c.role.noHandlers = true }) }
 
-// WithoutWatchers says that this process does not call bus.Watch, although the file has the key
-// watch. [Stack.Run] returns an error if it does. By default a process must watch each listed topic.
-// See also [WithoutHandlers].
+// WithoutWatchers declares that this process does not call bus.Watch, even though the config file
+// lists topics under watch. [Stack.Run] returns an error if it does. By default, a process must
+// watch every listed topic. See also [WithoutHandlers].
 func WithoutWatchers() Option { return option(func(c *options) { c.role.noWatchers = true }) }
 
 // role is the part of the file's subscriptions that a process runs. The zero value runs all of them.

@@ -13,23 +13,24 @@ import (
 	"github.com/seambus/seambus/internal/private"
 )
 
-// Run runs the bus until ctx ends, and then closes everything; see [bus.Bus.Run]. If the file has
-// settings for a subscription that is not registered, retires one that is, or lacks the key inbox although
-// a handler has no inbox, Run returns an [Error] at once. It does the same for a name under topics that
-// is a misspelling of a declared topic.
-// For a process that runs only a part of the file, see [WithoutHandlers] and [WithoutWatchers].
+// Run runs the bus until ctx is canceled, and then closes everything; see [bus.Bus.Run].
+//
+// It returns an [Error] immediately if the config file and the program disagree: the file
+// configures a subscription that is not registered, retires one that is, omits the inbox setting
+// although a handler has no inbox, or misspells a declared topic under topics. For a process that
+// runs only part of the file, see [WithoutHandlers] and [WithoutWatchers].
 func (s *Stack) Run(ctx context.Context) error {
 	return s.RunWith(ctx, nil)
 }
 
-// RunWith is like [Stack.Run], and also runs serve, such as a server whose requests record events.
-// The context of serve ends with ctx, or after the bus has failed; serve must then finish its requests
-// and return. Only after serve has returned do the handlers drain and the databases close. RunWith
-// returns the errors of both.
+// RunWith is like [Stack.Run], but also runs serve, such as an HTTP server whose requests record
+// events. The context passed to serve is canceled when ctx is canceled or the bus fails; serve must
+// then finish its requests and return. Handlers drain and databases close only after serve has
+// returned. RunWith returns the errors of both.
 //
-// If serve returns nil before its context is canceled, as a batch job does, RunWith first waits up to
-// drain_timeout until the events that this process has recorded are published. If some remain, it
-// returns [outbox.ErrUnpublished].
+// If serve returns nil before its context is canceled, as a batch job does, RunWith first waits up
+// to drain_timeout until the events that this process has recorded are published. If some remain,
+// it returns [outbox.ErrUnpublished].
 func (s *Stack) RunWith(ctx context.Context, serve func(ctx context.Context) error) error {
 	return shutdown.OwnerOf(s).Run(ctx, shutdown.Plan{Serve: serve})
 }

@@ -8,9 +8,9 @@ import (
 	"github.com/seambus/seambus/internal/ops/trail"
 )
 
-// WithTraceURL makes each trace id a link to your tracing system. pattern is an http or https URL in
-// which {trace_id} stands for the id, such as "https://jaeger.example.com/trace/{trace_id}". By
-// default, and with an empty pattern, ids are plain text. [Handler] refuses any other pattern.
+// WithTraceURL links each trace ID to your tracing system. The pattern is an http or https URL with
+// the placeholder {trace_id}, such as "https://jaeger.example.com/trace/{trace_id}". By default, or
+// if the pattern is empty, IDs are shown as plain text. [Handler] rejects any other pattern.
 func WithTraceURL(pattern string) Option {
 	return option(func(c *console) error {
 		c.traceURL = trail.TraceURL(pattern)

@@ -6,8 +6,9 @@ import (
 	"github.com/seambus/seambus/verify"
 )
 
-// WithVerification shows the latest result of [verify.Compare], and makes missing events a problem of
-// the overview. latest must not block, and returns nil before the first result. A nil latest is ignored.
+// WithVerification shows the latest result of [verify.Compare], and reports missing events as a
+// problem on the overview. The latest function must not block, and returns nil until there is a
+// result. A nil function is ignored.
 func WithVerification(latest func() *verify.Report) Option {
 	return option(func(c *console) error {
 		c.verified = latest

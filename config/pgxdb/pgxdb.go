@@ -1,5 +1,5 @@
-// Package pgxdb opens the PostgreSQL databases of a configuration as pools of pgx. The service and
-// Seambus then share one pool for each database:
+// Package pgxdb opens a configuration's PostgreSQL databases as pgx pools, so that your service and
+// Seambus share one pool per database:
 //
 //	app, err := seambus.Open(ctx, "seambus.yaml", config.WithDrivers(kafka.Driver), pgxdb.WithPools())
 //	pool := pgxdb.Pool(app.DB("main"))
@@ -23,17 +23,17 @@ import (
 	"github.com/seambus/seambus/internal/db/pgxpipe"
 )
 
-// WithPools opens each PostgreSQL database of the file as a pgxpool.Pool; see [Pool]. The keys
-// max_open, max_lifetime and auth apply to that pool, and new connections read rotated credentials.
-// max_idle has no effect. The URL may have the parameters of pgxpool; max_open and max_lifetime win
-// over them. The stack closes the pools.
+// WithPools opens each PostgreSQL database in the config file as a pgxpool.Pool; see [Pool]. The
+// settings max_open, max_lifetime and auth apply to that pool, and new connections pick up rotated
+// credentials. max_idle has no effect. The URL may contain pgxpool parameters, but max_open and
+// max_lifetime take precedence. The stack closes the pools.
 //
-// The inbox sends BEGIN and the claim of an event in one batch, unless the pool has a tracer.
-// For pgx's connection behind a sql.Conn, use the method Conn() *pgx.Conn of the
-// driver's connection; it is not a *stdlib.Conn.
+// The inbox sends BEGIN and an event's claim in one batch, unless the pool has a tracer. To reach
+// the pgx connection behind a sql.Conn, call the driver connection's Conn() *pgx.Conn method; the
+// driver connection is not a *stdlib.Conn.
 //
-// The functions may change the settings of each pool before it opens, for example to set a tracer.
-// User, password and TLS always come from the file.
+// The adjust functions can change each pool's configuration before it opens, for example to set a
+// tracer. The user, password and TLS settings always come from the config file.
 func WithPools(adjust ...func(*pgxpool.Config)) config.Option {
 	return opener{Option: config.WithDrivers(), adjust: adjust}
 }

@@ -1,5 +1,5 @@
-// Package rdsiam signs the tokens with which a database of Amazon RDS or Aurora accepts an IAM role
-// instead of a password. It is a package of its own, so that other programs do not link the AWS SDK.
+// Package rdsiam signs IAM authentication tokens for Amazon RDS and Aurora, which replace database
+// passwords. It is a separate package so that other programs do not link the AWS SDK.
 //
 //	cfg, err := config.Load("seambus.yaml", config.WithRDSIAM(rdsiam.Tokens(nil)))
 package rdsiam
@@ -13,9 +13,9 @@ import (
 	"github.com/seambus/seambus/internal/login/awslogin"
 )
 
-// Tokens returns a function that signs a token for the user of the database at address, host:port.
-// A token can open connections for 15 minutes. An empty region means that of cfg. If cfg is nil,
-// the standard configuration of the AWS SDK is loaded for the first token.
+// Tokens returns a function that signs a token for user at address (host:port). A token is valid
+// for new connections for 15 minutes. An empty region selects the region of cfg. If cfg is nil, the
+// AWS SDK's default configuration is loaded when the first token is needed.
 //
 // If you open the database without a configuration file, call the function in your driver's
 // BeforeConnect hook.

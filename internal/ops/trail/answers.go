@@ -90,7 +90,7 @@ func (s *search) answerFor(ctx context.Context, e *Event, service *fleet.Service
 	switch {
 	case e.in(step.Service, step.Place):
 	case pause != nil && slices.Contains([]fate.State{fate.NotDue, fate.Unpublished, fate.OnItsWay}, a.State):
-		step.What, step.Text = Waiting, "for the group to be resumed: "+paused(pause)
+		step.What, step.Text = Waiting, "for the end of a pause: "+paused(pause)
 		e.add(step)
 	case a.Inferred && a.State != fate.Erased:
 		e.add(step)
