@@ -56,7 +56,7 @@ func TestAGetterLogsAnUnknownNameOnce(t *testing.T) {
 // The test finds the methods itself, so it also covers a new one.
 func TestEachMethodOfANilOutboxOrInboxSaysWhatToDo(t *testing.T) {
 	t.Parallel()
-	for want, part := range map[string]any{"under the key outboxes": (*outbox.Outbox)(nil), "add the inbox setting": (*inbox.Inbox)(nil)} {
+	for want, part := range map[string]any{"under the key outboxes": (*outbox.Outbox)(nil), "add the key inbox": (*inbox.Inbox)(nil)} {
 		for method, call := range reflect.ValueOf(part).Methods() {
 			_, promoted := reflect.TypeFor[*inbox.Operator]().MethodByName(method.Name)
 			if _, isInbox := part.(*inbox.Inbox); isInbox && (promoted || method.Name == "Hold") {
@@ -109,7 +109,7 @@ func TestFunctionsExplainTheNilOfAGetter(t *testing.T) {
 			pgxoutbox.InTx(ctx, noBox, noPool, nothing), pgxoutbox.Send(ctx, noBox, noPool, new(pgx.Batch)),
 			errorOf(bus.New(s.Transport(), bus.WithOutbox(noBox))), saga.Saga[struct{}]{}.Register(s.Bus(), noBox),
 		},
-		"add the inbox setting": {errorOf(bus.New(s.Transport(), bus.WithInbox(noInbox))), noInbox.Hold().Put(ctx, new(event.DeadLetter))},
+		"add the key inbox": {errorOf(bus.New(s.Transport(), bus.WithInbox(noInbox))), noInbox.Hold().Put(ctx, new(event.DeadLetter))},
 		"under the key databases": {
 			errorOf(outbox.New(noDB, s.Transport())), errorOf(outbox.NewOperator(noDB)), errorOf(inbox.New(noDB)), readErr,
 			errorOf(sqllog.New(ctx, noDB)), errorOf(private.Of((*sqllog.Transport)(nil)).Groups(ctx, noDB)), private.Of((*sqllog.Transport)(nil)).RemoveTopic(ctx, noDB, "orders"),

@@ -52,7 +52,7 @@ func TestOverviewWithoutABrokerIsNotGreen(t *testing.T) {
 	s := newSite(t)
 	s.has(s.get(http.StatusOK, "./"), "Status: unknown", "No consumer group is known")
 	s.Handle("a")
-	s.has(s.get(http.StatusOK, "./"), "Status: unknown", "The group's lag is unknown")
+	s.has(s.get(http.StatusOK, "./"), "Status: unknown", "The group&#39;s lag is unknown")
 }
 
 var nextLink = regexp.MustCompile(`rel="next" href="([^"]+)"`)
