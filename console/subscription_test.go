@@ -134,7 +134,7 @@ func TestHistoryNamesThePause(t *testing.T) {
 	s.Die("dead", "1", "no warehouse")
 	s.order(s.firstCause(), url.Values{"action": {"redrive"}})
 	for _, id := range []string{"after", "unpublished", "dead"} {
-		s.has(s.get(http.StatusOK, "event?id="+id), "to be resumed: bob paused the group", "the depot moves")
+		s.has(s.get(http.StatusOK, "event?id="+id), "a pause: bob paused the group", "the depot moves")
 	}
 	if page := s.get(http.StatusOK, "event?id=before"); strings.Contains(page, "bob paused") {
 		t.Errorf("an event that may have been handled before the pause waits for it:\n%s", page)
