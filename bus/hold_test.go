@@ -123,7 +123,7 @@ func TestDeadLetterHoldsItsKeyUntilItIsRedriven(t *testing.T) {
 
 		follower := operator
 		follower.Filter.ID = "e-1.3"
-		if _, err := f.in.Redrive(t.Context(), follower); !errors.Is(err, inbox.ErrNotParked) || !strings.Contains(err.Error(), `held behind the dead letter of key "1"`) {
+		if _, err := f.in.Redrive(t.Context(), follower); !errors.Is(err, inbox.ErrNotParked) || !strings.Contains(err.Error(), `blocked by a dead letter or a retrying event with key "1"`) {
 			t.Errorf("an event that waits for its key: got %v", err)
 		}
 

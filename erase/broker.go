@@ -108,7 +108,7 @@ func (s *search) describeBrokers(ctx context.Context) (all []string) {
 func describeTopic(ctx context.Context, service *Service, topic string) (texts []string) {
 	all := broker.Of(service.Transport)
 	for _, t := range all.Each(topic) {
-		text := "the transport sql keeps nothing of the content of erased events"
+		text := "the sql transport keeps no content of erased events"
 		if !isLog(t) && (t.Exists() || len(service.Logs) == 0) {
 			text = describeBroker(ctx, t, topic)
 		}
@@ -116,7 +116,7 @@ func describeTopic(ctx context.Context, service *Service, topic string) (texts [
 	}
 	for _, t := range all.Unused(topic) {
 		if caps := t.Capabilities(); caps.Durable && !isLog(t) {
-			texts = append(texts, fmt.Sprintf("topic %q: it is unknown whether %s has carried the topic earlier, and still has copies", topic, caps.Name))
+			texts = append(texts, fmt.Sprintf("topic %q: it is unknown whether %s carried the topic earlier and still has copies", topic, caps.Name))
 		}
 	}
 	return texts
@@ -138,7 +138,7 @@ func describeBroker(ctx context.Context, t broker.Transport, topic string) strin
 	case err != nil:
 		return unknown + errtext.Clean(err)
 	case kept < 0:
-		return "the broker still has the published events, and has no time limit for them"
+		return "the broker still has the published events, and its retention is unlimited"
 	default:
 		return fmt.Sprintf("the broker still has the events that were published in the last %v; this retention ends for all of them by %s, "+
 			"and the broker may delete them later than that", kept, time.Now().Add(kept).UTC().Format("2006-01-02 15:04 MST"))

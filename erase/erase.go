@@ -113,7 +113,7 @@ func Events(ctx context.Context, services []Service, o Order) (*Report, error) {
 			err = s.run(ctx)
 		}
 		if err != nil {
-			return nil, fmt.Errorf("erase: not finished, repeat the order: %w", err)
+			return nil, fmt.Errorf("erase: not finished, run the erasure again: %w", err)
 		}
 	}
 	return s.report(ctx), nil
@@ -152,7 +152,7 @@ func eraseAll(ctx context.Context, work []place) error {
 func checkServices(services []Service) error {
 	var errs []error
 	if !slices.ContainsFunc(services, func(s Service) bool { return s.Inbox != nil || len(s.Outboxes)+len(s.Logs) > 0 }) {
-		errs = append(errs, errors.New("no service has tables: name the producers and the consumers"))
+		errs = append(errs, errors.New("no service has tables: specify the producers and the consumers"))
 	}
 	for i := range services {
 		s := &services[i]
@@ -163,7 +163,7 @@ func checkServices(services []Service) error {
 			errs = append(errs, dialect.CheckPrefix(cmp.Or(t.Prefix, dialect.DefaultPrefix)))
 		}
 		if len(s.Logs) == 0 && slices.ContainsFunc(slices.Collect(maps.Values(broker.Of(s.Transport).Parts())), isLog) {
-			errs = append(errs, fmt.Errorf("service %q: it has the transport sql: name its tables in Logs", s.Name))
+			errs = append(errs, fmt.Errorf("service %q uses the sql transport: list its tables in Logs", s.Name))
 		}
 	}
 	return errors.Join(errs...)
@@ -172,10 +172,10 @@ func checkServices(services []Service) error {
 func (o *Order) check() error {
 	var errs []error
 	if n := len(o.Keys) + len(o.IDs); n == 0 || n > maxValues {
-		errs = append(errs, fmt.Errorf("the order has %d keys and ids, want 1 to %d", n, maxValues))
+		errs = append(errs, fmt.Errorf("the request has %d keys and IDs, want 1 to %d", n, maxValues))
 	}
 	if slices.Contains(slices.Concat(o.Keys, o.IDs, o.Topics), "") {
-		errs = append(errs, errors.New("a key, id or topic is empty: leave it out"))
+		errs = append(errs, errors.New("a key, ID or topic is empty: remove it"))
 	}
 	for _, id := range o.IDs {
 		if !metadata.Printable(id) {

@@ -67,7 +67,7 @@ func (s *search) report(ctx context.Context) *Report {
 			it.Result = WouldErase
 		default:
 			it.Result = Kept
-			s.doubtf("new events or copies still arrive: stop their producer, and repeat the order")
+			s.doubtf("new events or copies are still arriving: stop their producer and run the erasure again")
 		}
 		for _, p := range places {
 			if !slices.Contains(it.Places, p.Place) {

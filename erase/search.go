@@ -158,7 +158,7 @@ func (s *search) addGroups(it *item) {
 		s.doubtf("no given service has a group of topic %q: also name its consumers", it.Topic)
 	}
 	if it.inFlight && s.logs != nil {
-		s.doubtf("a running relay may still write an erased event to the log: repeat the order in a minute")
+		s.doubtf("a running relay may still write an erased event to the log: run the erasure again in a minute")
 	}
 }
 

@@ -54,13 +54,13 @@ func (in *Inbox) put(ctx context.Context, letter *event.DeadLetter, o putOptions
 		return fmt.Errorf("inbox: park: %w", nilcheck.ErrInbox)
 	}
 	if letter == nil {
-		return errors.New("inbox: park: the letter is nil")
+		return errors.New("inbox: park: the dead letter is nil")
 	}
 	if err := outside(ctx, "park", letter.ID); err != nil {
 		return err
 	}
 	if letter.Message == nil {
-		return fmt.Errorf("inbox: park %.80q: the letter has no message", letter.ID)
+		return fmt.Errorf("inbox: park %.80q: the dead letter has no message", letter.ID)
 	}
 	p := toPark(tidy(in.withIDs(ctx, letter, o.holds)), string(store.GiveUp.To()), o.holds)
 	if s := consume.From(ctx); s != nil && s.Outcome == consume.Dead && in.store.Shared() {

@@ -220,7 +220,7 @@ func (r *report) connect(ctx context.Context) (_ *store.Summaries, leave func(),
 // warn logs the first of several errors in a row.
 func (r *report) warn(ctx context.Context, err error) {
 	if err != nil && !r.warned && ctx.Err() == nil {
-		r.in.log.Get().WarnContext(ctx, "state not reported to seambus status", "topic", r.Topic, "group", r.Group, "error", err)
+		r.in.log.Get().WarnContext(ctx, "failed to report state for seambus status", "topic", r.Topic, "group", r.Group, "error", err)
 	}
 	r.warned = err != nil
 }

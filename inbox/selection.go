@@ -55,7 +55,7 @@ func (op *Operator) Select(ctx context.Context, f Filter, seal string) (Selectio
 	if seal != "" {
 		var last, latest int64
 		if _, err := fmt.Sscanf(seal, "%x-%x-", &last, &latest); err != nil {
-			return Selection{}, fmt.Errorf("inbox: select: %w: the seal is %.60q, want that of an earlier selection", ErrChanged, seal)
+			return Selection{}, fmt.Errorf("inbox: select: %w: the confirmation token is %.60q, want the token of an earlier selection", ErrChanged, seal)
 		}
 		f.endAt(last, time.UnixMicro(latest))
 	}

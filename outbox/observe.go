@@ -22,7 +22,7 @@ func (op *Operator) Observe(p metric.MeterProvider) (stop func() error, err erro
 	reader := metrics.NewReader(metrics.DefaultEvery, func(ctx context.Context) (metrics.Unpublished, error) {
 		s, err := op.Status(ctx)
 		if err != nil {
-			op.cfg.log.WarnContext(ctx, "outbox could not be observed", "outbox", op.cfg.label(), "error", errtext.Clean(err))
+			op.cfg.log.WarnContext(ctx, "failed to collect outbox metrics", "outbox", op.cfg.label(), "error", errtext.Clean(err))
 		}
 		return metrics.Unpublished{Pending: s.Pending, Held: s.Held, Failed: s.Failed, Oldest: s.Oldest}, err
 	})

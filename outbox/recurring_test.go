@@ -234,7 +234,7 @@ func TestDeploymentAcrossACommonTimeRecordsIt(t *testing.T) {
 		d.sleepTo("1 06:01")
 		d.deploy("0 4,6 * * *")
 		d.want("1 06:00", "0 4,6 * * * UTC, next 2 04:00, late 0s")
-		if !strings.Contains(d.log.String(), "former rule gets no event") {
+		if !strings.Contains(d.log.String(), "previous cron rule is skipped") {
 			d.Errorf("the log does not name the time that only the former rule had:\n%s", &d.log)
 		}
 	})
@@ -250,7 +250,7 @@ func TestAbortedRolloutOfOffLosesNoLaterTime(t *testing.T) {
 		d.want("1 06:00", "0 6 * * * UTC, next 2 06:00, late 1h0m0s")
 		d.deploy("0 6 * * *", outbox.WithSchedule("reprot", outbox.ScheduleOff, nil))
 		d.want("1 06:00, 2 06:00", "0 6 * * * UTC, next 3 06:00, late 0s")
-		if !strings.Contains(d.log.String(), `names no schedule of this program" outbox=seambus schedule=reprot`) {
+		if !strings.Contains(d.log.String(), `matches no schedule of this program" outbox=seambus schedule=reprot`) {
 			d.Errorf("the log does not name the mistyped schedule:\n%s", &d.log)
 		}
 	})

@@ -109,7 +109,7 @@ func TestRelaysPublishAlthoughRenewalsTakeLongerThanTheLease(t *testing.T) {
 						t.Errorf("%s was sent after only %d rows of its key", msg.id, last[msg.key])
 					}
 				}
-				if !s.log.has("WARN", "leases made longer", "raise the lease TTL") {
+				if !s.log.has("WARN", "lease TTL extended", "raise the lease TTL") {
 					t.Errorf("the log has no warning with a remedy:\n%s", &s.log)
 				}
 			})

@@ -229,7 +229,7 @@ func TestDeadlineDoesNotPassItsHeldAnswer(t *testing.T) {
 				k.Record(results, do("one"), do("two"))
 				await.Virtual(5 * time.Minute)
 				must(t, hasLog(k.DB(), "after x 1m"))
-				wantText(t, waitOf(t, k.Bus()), "events of its instance are held")
+				wantText(t, waitOf(t, k.Bus()), "events of its instance are blocked")
 				fixed.Store(true)
 				k.orderAll(t, c.decide)
 				k.wait(3 * time.Minute)

@@ -123,7 +123,7 @@ func (w *waiter) deliver(msg *message.Message, topic string, next message.Handle
 func (w *waiter) why(c *clearance, reason string) error {
 	d := c.refused
 	if c.view.Held(d.id, d.at, c.parked) && c.view.Waited(c.parked) >= w.limit {
-		return fmt.Errorf("deadline %q of %s waits, for longer than %v, because events of its instance are held: %s", d.name, d.at.Format(time.RFC3339), w.limit, reason)
+		return fmt.Errorf("deadline %q of %s waits, for longer than %v, because events of its instance are blocked: %s", d.name, d.at.Format(time.RFC3339), w.limit, reason)
 	}
 	return fmt.Errorf("deadline %q of %s waits, for %v at most: %s", d.name, d.at.Format(time.RFC3339), w.limit, reason)
 }

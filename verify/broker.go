@@ -29,8 +29,8 @@ const (
 )
 
 // notShown is the doubt about an event that a group lacks, if its broker is opaque.
-const notShown = "the group lacks published events, and the broker does not show which events wait: " +
-	"compare again when the group has caught up and its calls have ended; if the events stay unknown, repair"
+const notShown = "the group has not received some published events, and the broker does not show which events wait: " +
+	"compare again when the group has caught up and its handlers have returned; if the events stay unknown, repair"
 
 // answer is what the broker says about the suspects.
 type answer struct {
@@ -38,13 +38,13 @@ type answer struct {
 	doubt string // why the answer is not exact
 }
 
-func noAnswer(err error) answer { return answer{doubt: "the broker cannot be asked: " + err.Error()} }
+func noAnswer(err error) answer { return answer{doubt: "the broker cannot be queried: " + err.Error()} }
 
 // askBroker removes the suspects that the broker still has for the group.
 func (c *comparison) askBroker(ctx context.Context) answer {
 	t := broker.Of(c.service.Transport).For(c.Topic)
 	if !t.Exists() {
-		return answer{doubt: "the broker cannot be asked: there is no connection"}
+		return answer{doubt: "the broker cannot be queried: there is no connection"}
 	}
 	if err := c.skippedStep(ctx); err != nil {
 		return answer{doubt: "another broker may have the events: " + err.Error()}

@@ -142,7 +142,7 @@ func TestARepairOnAnOpaqueBrokerDoesNotOvertakeAnEventFromBeforeTheGroup(t *test
 		r, err := verify.Repair(s.Context(), s.Services, s.Options, verifytest.Signed)
 		s.Must(err)
 		s.Check(r, "unknown Unknown=3 Repaired=1 Refused=1")
-		const why = "the group lacks an event of this key from before its first start"
+		const why = "the group is missing an event with this key from before its first start"
 		if got := r.Groups[0].RefusedEvents; len(got) != 1 || got[0].ID != "a2" || got[0].Key != "a" || got[0].Refusal != why {
 			s.Errorf("refused: %+v", got)
 		}

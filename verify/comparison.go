@@ -203,8 +203,8 @@ func (c *comparison) fate(s *side, row *outboxstore.Entry, r inboxstore.Receipt,
 
 // advice says how to get a complete report despite events in a state.
 var advice = map[fate.State]string{
-	fate.IDDeleted:   ": compare a shorter time",
-	fate.BeforeGroup: ": compare a shorter time; if the group needs it, give it to the group with `seambus backfill`",
+	fate.IDDeleted:   ": compare a shorter time range",
+	fate.BeforeGroup: ": compare a shorter time range; if the group needs it, deliver it with `seambus backfill`",
 }
 
 // count adds an event to the result.

@@ -28,7 +28,7 @@ func (c *comparison) doubtExpired(ctx context.Context) error {
 				return err
 			}
 			if repaired.Before(r.GapSeen.Add(-restartTime)) {
-				c.doubtDeleted(s, r.GapFrom, "it was further behind than the broker keeps events", "compare with your data")
+				c.doubtDeleted(s, r.GapFrom, "its lag exceeded the broker's retention", "compare with your data")
 			}
 		case r.Reached.Before(s.DeletedBefore) && c.stopped(ctx):
 			c.doubtDeleted(s, r.Reached, "it has not run since then", "start it and compare again")
@@ -38,7 +38,7 @@ func (c *comparison) doubtExpired(ctx context.Context) error {
 }
 
 func (c *comparison) doubtDeleted(s *side, from time.Time, why, remedy string) {
-	c.doubt(fmt.Sprintf("the group may have missed events from %s on, which %s has deleted: %s; %s, or compare a shorter time",
+	c.doubt(fmt.Sprintf("the group may have missed events from %s on, which %s has deleted: %s; %s, or compare a shorter time range",
 		from.UTC().Format(time.RFC3339), s.name, why, remedy))
 }
 

@@ -139,7 +139,7 @@ func TestLossThatWasNotRepairedInTimeStaysUnknown(t *testing.T) {
 		w.start()
 		w.live(15)
 		w.mark("b1", "a1 b1")
-		w.Want("unknown Applied=1", "further behind than the broker keeps events")
+		w.Want("unknown Applied=1", "its lag exceeded the broker's retention")
 	})
 }
 

@@ -135,10 +135,10 @@ func (c *comparison) judgeEffect(ctx context.Context, e *inboxstore.Effect, reac
 		c.orphans[maphash.String(c.seed, e.Key)] = true
 		c.list(&c.result.OrphanEvents, Event{ID: e.ID, Source: e.Source, Key: e.Key})
 		if slices.ContainsFunc(owners, func(s *side) bool { return !s.KeptFrom.IsZero() && s.ageOf(e) == unknownAge }) {
-			c.doubt("an orphan whose id has no time may also have waited, for retries or an operator, until the outbox deleted it: compare with your data")
+			c.doubt("an orphan whose ID contains no timestamp may just have waited, for retries or an operator, until the outbox deleted it: compare with your data")
 		}
 	case slices.ContainsFunc(owners, func(s *side) bool { return s.lacksUnexplained(e) }):
-		c.doubt("the group has handled events that the outbox lacks; an earlier retention may have deleted them, or a restore has lost them: compare with your data, or a shorter time")
+		c.doubt("the group has handled events that are not in the outbox; an earlier retention may have deleted them, or a restore lost them: compare with your data, or compare a shorter time range")
 	}
 	return nil
 }
@@ -252,7 +252,7 @@ func (c *comparison) doubtProducers(ctx context.Context) (err error) {
 			c.result.KeptFrom = s.KeptFrom.UTC()
 		}
 		if since := c.options.Since; !since.IsZero() && since.Before(s.DeletedBefore) {
-			c.doubt(fmt.Sprintf("the outbox of %s keeps no events from before %s: compare a shorter time",
+			c.doubt(fmt.Sprintf("the outbox of %s keeps no events from before %s: compare a shorter time range",
 				s.service.Name, s.DeletedBefore.UTC().Format(time.RFC3339)))
 		}
 	}

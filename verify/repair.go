@@ -136,9 +136,9 @@ func (s *step) given() bool { return s.suspect || !s.early && !s.overtaken }
 
 // Why a repair leaves a key alone.
 const (
-	hasLaterEvent    = "the group has a later event of this key"
-	lacksBeforeGroup = "the group lacks an event of this key from before its first start"
-	lacksBeforeSince = "the group lacks an event of this key from before the compared time"
+	hasLaterEvent    = "the group already has a later event with this key"
+	lacksBeforeGroup = "the group is missing an event with this key from before its first start"
+	lacksBeforeSince = "the group is missing an event with this key from before the compared time range"
 )
 
 // refusal returns why the step keeps a repair from giving its key in order, or nothing. That is so for a

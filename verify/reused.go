@@ -109,11 +109,11 @@ func (c *comparison) countShared(s *side, row *outboxstore.Entry, shared *shared
 	switch {
 	case a.State != fate.Unknown:
 	case a.Kind == fate.KindTwin:
-		a.Reason += ": if one schedule runs on both, give it another name or key on each; then compare a shorter time"
+		a.Reason += ": if one schedule runs on both, give it another name or key on each; then compare a shorter time range"
 	case a.Kind == fate.KindReused:
-		a.Reason += ": if it is another event, repair with --out-of-order; otherwise compare a shorter time"
+		a.Reason += ": if it is another event, repair with --out-of-order; otherwise compare a shorter time range"
 	default:
-		a.Reason += ": compare again when that event is handled; otherwise correct the data, and compare a shorter time"
+		a.Reason += ": compare again when that event is handled; otherwise correct the data, and compare a shorter time range"
 	}
 	c.count(row, a)
 	e := eventOf(row)

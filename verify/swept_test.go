@@ -32,7 +32,7 @@ func TestAGapBeforeTheOldestRowDoesNotHideALostEvent(t *testing.T) {
 		s.Publish("b1")
 		s.Applied("b1")
 		s.Exec(`DELETE FROM seambus_outbox WHERE event_id <> 'x1'`)
-		s.Want("unknown Dead=1", "a restore has lost them")
+		s.Want("unknown Dead=1", "a restore lost them")
 	})
 }
 

@@ -190,7 +190,7 @@ func compare(ctx context.Context, services []Service, o *Options, order *Order, 
 func check(services []Service, o *Options) error {
 	var errs []error
 	if len(services) == 0 {
-		errs = append(errs, errors.New("no service is given: name the producers and the consumers"))
+		errs = append(errs, errors.New("no service is given: specify the producers and the consumers"))
 	}
 	for _, s := range services {
 		for i, box := range s.Outboxes {

@@ -127,7 +127,7 @@ func TestEventsThatTheOutboxHasSweptAreNotOrphans(t *testing.T) {
 		s.Want("unknown Applied=7", "keeps no events from before")
 		s.Options.Since = time.Time{}
 		s.Exec(`DELETE FROM seambus_outbox WHERE seq >= 9`)
-		s.Want("missing Applied=5 Orphans=2", "may also have waited") // a6 has no time
+		s.Want("missing Applied=5 Orphans=2", "may just have waited") // a6 has no time
 		s.Exec(`UPDATE seambus_outbox_retentions SET retention = 0`)
 		s.Want("unknown", "keeps no published events")
 	})

@@ -21,7 +21,7 @@ func TestEraseKeepsUnhandledEventsUntilTheOperatorSaysSo(t *testing.T) {
 	r.run("erase --id none"+both+signed, exitNoRow, "no record")
 	r.run("erase --key b --dry-run --config shop.yaml", exitUnknown, `group "billing" reads topic "orders"`)
 	r.run("erase --key a --dry-run"+both, exitBroken, "1 to erase, 1 to keep", "group billing: no record (unhandled)")
-	r.run("erase --key a"+both+signed, exitBroken, "1 erased, 1 kept", "--unhandled", "the transport sql")
+	r.run("erase --key a"+both+signed, exitBroken, "1 erased, 1 kept", "--unhandled", "the sql transport")
 	r.run("erase --key a --unhandled --json"+both+signed, exitOK, `"complete": true`)
 	for _, name := range []string{"shop", "log", "billing"} {
 		if found := dialecttest.Search(t, r.open(name), marker); found != nil {

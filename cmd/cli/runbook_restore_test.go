@@ -84,7 +84,7 @@ func TestRunbookForAFailover(t *testing.T) {
 		r.consume("a1 a3 b1")
 		r.ask("the failover", eventsLost)
 		r.next(exitBroken, "billing  missing", "repaired 1", `key "a"  booked  (the group has a later event`, "add --out-of-order",
-			"cannot be repaired in order:\n", "(the group has a later event of this key)\norders/billing: repaired 1")
+			"cannot be repaired in order:\n", "(the group already has a later event with this key)\norders/billing: repaired 1")
 		r.ask("step 1", eventsLost)
 		r.next(exitOK, "repaired 1")
 		r.ask("step 3")
@@ -103,7 +103,7 @@ func TestRunbookForALostBroker(t *testing.T) {
 		r.publish("a2 b2")
 		r.stop("shop")
 		r.removeDatabase("log")
-		r.run("verify"+shopAndBilling, exitUnknown, "the broker cannot be asked")
+		r.run("verify"+shopAndBilling, exitUnknown, "the broker cannot be queried")
 		r.configure("shop billing", "topics: {orders: {transport: sql, force: true}}") // the new tables are another broker
 		r.start("shop")
 		r.publish("a3")

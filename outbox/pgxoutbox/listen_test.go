@@ -127,7 +127,7 @@ func TestEachWayToCommitNamesOnlyTheRangeOfItsEvent(t *testing.T) {
 
 func TestRelayThatCannotListenPollsWithoutAWarning(t *testing.T) {
 	t.Parallel()
-	const polls = "hints do not arrive, polling"
+	const polls = "notifications unavailable, polling"
 	for name, open := range map[string]func(*testing.T) (db *sql.DB, logged string){
 		"small pool": func(t *testing.T) (*sql.DB, string) {
 			db := dialecttest.Postgres(t).Migrated(t, dialect.SetOutbox)

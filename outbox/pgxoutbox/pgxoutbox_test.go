@@ -177,7 +177,7 @@ func TestListenAgainAfterTheConnectionIsLost(t *testing.T) {
 		return writer.Record(t.Context(), pgxoutbox.Tx(tx), orders, placed{"after"})
 	}))
 	b.await(t, "after")
-	await.That(t, "the log names the lost connection", func() bool { return strings.Contains(log.String(), "hints do not arrive") })
+	await.That(t, "the log names the lost connection", func() bool { return strings.Contains(log.String(), "notifications unavailable") })
 }
 
 func TestListenNeedsPgx(t *testing.T) {

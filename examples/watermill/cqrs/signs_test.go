@@ -122,7 +122,7 @@ func TestEachStartOfARouterWarnsOfAHandlerWithItsOwnIDs(t *testing.T) {
 	db.SetMaxOpenConns(1)
 	for start := 1; start <= 2; start++ {
 		runTwoHandlers(t, db)
-		if n := strings.Count(log.String(), "shares its queue"); n != start {
+		if n := strings.Count(log.String(), "shares another handler's queue"); n != start {
 			t.Fatalf("after start %d the log has %d warnings:\n%s", start, n, log)
 		}
 	}

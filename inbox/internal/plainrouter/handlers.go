@@ -172,7 +172,7 @@ func (hs *Handlers) parkedPlace(ctx context.Context, r reader) (place *Place, er
 	return place, err
 }
 
-const hasOwnGroup = "handler gets an inbox group of its own: if it is the other handler with a new name, or shares its queue, use MiddlewareAs"
+const hasOwnGroup = "handler was assigned its own inbox group: if it is a renamed handler, or shares another handler's queue, use MiddlewareAs"
 
 // register reads or stores the place of r. If r has not waited yet and may be the renamed owner,
 // the place is nil.

@@ -100,7 +100,7 @@ func (r *Returned) DropWhenPublished(msg *message.Message, e inboxstore.Event) {
 		ctx, cancel := context.WithTimeout(values, dropTimeout)
 		defer cancel()
 		if err := r.cfg.Transact(ctx, func(tx *sql.Tx) error { return r.cfg.Store.Routers.DropReturned(ctx, tx, e) }); err != nil {
-			r.cfg.Log.Get().WarnContext(ctx, "published messages not deleted from the inbox", "event_id", e.ID, "group", e.Group, "error", err)
+			r.cfg.Log.Get().WarnContext(ctx, "failed to delete published messages from the inbox", "event_id", e.ID, "group", e.Group, "error", err)
 		}
 	}()
 }

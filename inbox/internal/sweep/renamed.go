@@ -24,7 +24,7 @@ func (s *Sweeper) warnOfSuccessors(ctx context.Context, running []inboxstore.Sub
 		found, err = inspector.Successors(ctx, running)
 	}
 	if err != nil && ctx.Err() == nil {
-		s.cfg.Log.Get().WarnContext(ctx, "new groups not compared with earlier ones", slog.Any("error", err))
+		s.cfg.Log.Get().WarnContext(ctx, "failed to compare new groups with earlier ones", slog.Any("error", err))
 	}
 	for _, sub := range found {
 		if !slices.Contains(fresh, sub.Subscription) {

@@ -65,7 +65,7 @@ func (s *Sweeper) storeAtStop(ctx context.Context) {
 		err = s.confirmTypes(ctx, stopPatience/2)
 	}
 	if err != nil {
-		s.cfg.Log.Get().WarnContext(ctx, "settings of groups not stored at shutdown", slog.Any("error", err))
+		s.cfg.Log.Get().WarnContext(ctx, "failed to store group settings at shutdown", slog.Any("error", err))
 	}
 }
 

@@ -245,7 +245,7 @@ func (o *outage) announce(ctx context.Context, log *slog.Logger) {
 	defer o.mu.Unlock()
 	if o.log == nil && log.Enabled(ctx, slog.LevelWarn) {
 		o.log = log
-		o.warn(ctx, "database unavailable, work waits")
+		o.warn(ctx, "database unavailable, processing paused")
 	}
 }
 

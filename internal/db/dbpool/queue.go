@@ -10,14 +10,14 @@ import (
 )
 
 const (
-	errQueuedLate = refusal("a callback has queued a statement, but its batch was sent already: " +
-		"queue all statements and events before, or use a transaction if one needs the result of another")
+	errQueuedLate = refusal("a callback queued a statement after its batch was sent: queue all statements " +
+		"and events in advance, or use a transaction if one depends on the result of another")
 	errEndsTransaction = refusal("a queued statement begins or ends a transaction, or rolls back a part of it: " +
 		"remove it, because Seambus commits the statements, or rolls them back after an error")
-	errNotOneStatement = refusal("a queued text must have exactly one statement: call Queue once for each statement")
+	errNotOneStatement = refusal("a queued query must have exactly one statement: call Queue once for each statement")
 	errNotClosed       = refusal("a queued statement has a quote or a comment that is not closed")
-	errNameOfStatement = refusal("a queued text has the name of a prepared statement, which Seambus cannot check: " +
-		"queue its SQL, and pgx prepares it")
+	errNameOfStatement = refusal("a queued query is the name of a prepared statement, which " +
+		"Seambus cannot check: queue its SQL instead, and pgx will prepare it")
 )
 
 // refusal quotes no text of the user.

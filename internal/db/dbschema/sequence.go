@@ -30,7 +30,7 @@ WHERE last > CASE WHEN has_sequence_privilege(numbers, 'SELECT') THEN coalesce(p
 func (d Schema) RepairSequences(ctx context.Context, db *sql.DB, set, prefix string) error {
 	return d.EachSequenceBehind(ctx, db, set, prefix, func(table string) error {
 		if err := d.repairSequence(ctx, db, prefix, table); err != nil {
-			return fmt.Errorf("the numbers of new rows in %s are taken: %w: %w", table, ErrSchema, err)
+			return fmt.Errorf("the sequence for new rows in %s is behind the existing rows: %w: %w", table, ErrSchema, err)
 		}
 		return nil
 	})
@@ -49,9 +49,9 @@ func (d Schema) EachSequenceBehind(ctx context.Context, db *sql.DB, set, prefix 
 		switch table = dialect.Prefixed(table, prefix); {
 		case dialect.TroubleOf(err).HidesTable(): // a later migration creates the table
 		case err != nil:
-			return fmt.Errorf("read the numbers of the rows in %s: %w", table, err)
+			return fmt.Errorf("read the sequence numbers of the rows in %s: %w", table, err)
 		case behind && !mayRepair:
-			return fmt.Errorf("the numbers of new rows in %s are taken, and the user may not update its sequence: %w: %s", table, ErrSchema, grantRights)
+			return fmt.Errorf("the sequence for new rows in %s is behind the existing rows, and the user may not update it: %w: %s", table, ErrSchema, grantRights)
 		case behind:
 			if err := fn(table); err != nil {
 				return err

@@ -141,7 +141,7 @@ func (s *session) run(ctx context.Context) {
 			pause, failures.worked, yields.worked = retryPause, true, true
 		}
 		report := func(level slog.Level) {
-			m.log().Log(ctx, level, "hints do not arrive, polling", "reason", errtext.Clean(err))
+			m.log().Log(ctx, level, "notifications unavailable, polling", "reason", errtext.Clean(err))
 		}
 		switch {
 		case ctx.Err() != nil, err == nil:

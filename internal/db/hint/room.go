@@ -11,7 +11,7 @@ import (
 
 var (
 	errSmallPool  = errors.New("allow more connections")
-	errPoolNeeded = errors.New("the pool is full, so other work gets the connection")
+	errPoolNeeded = errors.New("the pool is full, so the connection was released for other work")
 )
 
 const (

@@ -64,8 +64,8 @@ func (c *conn) ResetSession(ctx context.Context) error {
 	return c.plain.ResetSession(ctx)
 }
 
-var errDiagnostics = errors.New("the text reads the row count or the warnings of the previous statement, but may also end the transaction, " +
-	"so recorded events must be written between the two: read that result with a separate statement, or call Record later")
+var errDiagnostics = errors.New("the query reads the row count or warnings of the previous statement but may also end the transaction, so " +
+	"recorded events would have to be written between the two: read that result with a separate statement, or call Record later")
 
 // span is a part of a text.
 type span struct{ from, to int }

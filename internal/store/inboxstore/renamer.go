@@ -47,7 +47,7 @@ func NewRenamer(ctx context.Context, db *sql.DB, d dialect.Dialect) (*Renamer, e
 			return nil, err
 		}
 		if known := steps[len(steps)-1].Version; applied > known {
-			return nil, fmt.Errorf("the %s tables are at version %d, and this command knows only %d: use the release that has migrated them", set, applied, known)
+			return nil, fmt.Errorf("the %s tables are at version %d, but this CLI supports only up to %d: use the release that migrated them", set, applied, known)
 		}
 		if applied > 0 || set == dialect.SetInbox { // only services with watchers have the other set
 			r.tables = append(r.tables, groupTables[set]...)
@@ -138,7 +138,7 @@ type Rename struct{ From, To, By, Why string }
 const actionRename = "rename"
 
 // errWrittenMeanwhile means that a process of the group has written during the rename.
-var errWrittenMeanwhile = errors.New("the group has got new records meanwhile, so nothing was changed: stop its processes")
+var errWrittenMeanwhile = errors.New("the group has stored new records in the meantime, so nothing was changed: stop its processes")
 
 // Rename moves the records and writes the audit, in one transaction. It first reads the records of both
 // names in this transaction. If allow returns an error for them, Rename returns it and changes nothing.

@@ -65,8 +65,8 @@ func (b *Backfill) Work() Work {
 }
 
 // ErrNoReplay is the reason why an operator may not park events for a group.
-var ErrNoReplay = errors.New("the group is a Watermill router that does not replay parked events, so their keys would stop: " +
-	"give it a handler for Inbox.Replay, or run the group with a bus")
+var ErrNoReplay = errors.New("the group is a Watermill router that does not replay parked events, so " +
+	"their keys would be blocked: add a handler for Inbox.Replay, or run the group with a bus")
 
 // A process names a topic in the retentions only if it replays the topic's parked events. A router
 // that replays nothing stores the empty topic.

@@ -125,7 +125,7 @@ func (w *world) noteReport(fact model.Comparison, r *verify.Report, lacks map[st
 		if !g.KeptFrom.IsZero() {
 			row.KeptFrom = max(g.KeptFrom.Sub(w.start), 1)
 		}
-		if slices.ContainsFunc(g.Doubts, func(d string) bool { return strings.Contains(d, "may also have waited") }) {
+		if slices.ContainsFunc(g.Doubts, func(d string) bool { return strings.Contains(d, "may just have waited") }) {
 			row.Late = fact.KeepsEvents / 2
 		}
 		fact.Rows = append(fact.Rows, row)

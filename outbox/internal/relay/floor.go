@@ -115,7 +115,7 @@ func (f *floor) keep(ctx context.Context, now time.Time) {
 	f.tryAt = now.Add(store.FloorPause)
 	if err := f.raise(ctx, now); err != nil {
 		f.tryAt = now.Add(store.FloorFor)
-		f.log.Debug("polls cannot leave out published rows", "error", errtext.Clean(err))
+		f.log.Debug("polls cannot skip published rows", "error", errtext.Clean(err))
 	}
 }
 

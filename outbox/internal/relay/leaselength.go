@@ -40,9 +40,9 @@ func (l *leaseLength) nextTTL() time.Duration {
 func (l *leaseLength) renewedFor(ttl time.Duration) {
 	switch {
 	case ttl > l.ttl:
-		l.log.Warn("relay is slow, leases made longer", "took", l.slowest.Round(time.Millisecond), "lease", ttl, "remedy", slowRemedy)
+		l.log.Warn("relay is slow, lease TTL extended", "took", l.slowest.Round(time.Millisecond), "lease", ttl, "remedy", slowRemedy)
 	case ttl < l.ttl && ttl == l.cfg.LeaseTTL:
-		l.log.Info("relay is fast again, leases have their configured length", "lease", ttl)
+		l.log.Info("relay has recovered, lease TTL restored", "lease", ttl)
 	}
 	l.ttl, l.slowest = ttl, 0
 }
