@@ -137,7 +137,7 @@ func TestHandlerOfAPointerIsToldToTakeTheValue(t *testing.T) {
 	b := newBus(t, newMemory(t))
 	bus.Handle(b, orders(), "billing", func(context.Context, *placed) error { return nil }, bus.Ignore[delivered]())
 	err := b.Run(t.Context())
-	if text := fmt.Sprint(err); !errors.Is(err, event.ErrUnknownType) || !strings.HasSuffix(text, "take bus_test.placed, not a pointer") {
+	if text := fmt.Sprint(err); !errors.Is(err, event.ErrUnknownType) || !strings.HasSuffix(text, "accept bus_test.placed, not a pointer") {
 		t.Errorf("Run returns %v", err)
 	}
 }
