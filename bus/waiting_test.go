@@ -290,8 +290,8 @@ func TestOrdersDuringAReplay(t *testing.T) {
 		before bool
 		want   string
 	}{
-		"give up before": {(*inbox.Inbox).GiveUp, true, "e-1.1:dead:1"},
-		"give up after":  {(*inbox.Inbox).GiveUp, false, "e-1.1:dead:1"},
+		"give up before": {(*inbox.Inbox).GiveUp, true, "e-1.1:dead:1 e-1.2:held:0"},
+		"give up after":  {(*inbox.Inbox).GiveUp, false, "e-1.1:dead:1 e-1.2:held:0"},
 		"try now after":  {(*inbox.Inbox).TryNow, false, "e-1.1:ready:3 e-1.2:held:0"},
 	} {
 		t.Run(name, func(t *testing.T) {
