@@ -60,11 +60,15 @@ type (
 
 func (customLine) MarshalJSON() ([]byte, error) { return []byte(`{"sku":"a"}`), nil }
 
+type selfMarshaling struct{ with[int] }
+
+func (selfMarshaling) MarshalJSON() ([]byte, error) { return []byte(`{"X":1}`), nil }
+
 func TestProducerListsItsOptionalFields(t *testing.T) {
 	t.Parallel()
 	type large [100]struct {
 		A, B, C, D, E, F, G, H struct {
-			A, B, C, D, E, F, G, H struct {
+			A, B, C, D, E, F, G, H, I, J, K, L, M, N, O, P, Q struct {
 				A, B, C int `json:",omitempty"`
 			}
 		}
@@ -85,7 +89,8 @@ func TestProducerListsItsOptionalFields(t *testing.T) {
 		{with[json.RawMessage]{}, "X.*"},
 		{with[customLine]{}, "X.*"},
 		{with[tree]{}, "X.Children.*"},
-		{with[*large]{}, "*"},
+		{with[*large]{}, "X.A.*,X.B.*,X.C.*,X.D.*,X.E.*,X.F.*,X.G.*,X.H.*"},
+		{selfMarshaling{}, ""},
 	} {
 		env, err := event.NewTopic("t", c.e).Encode(t.Context(), c.e)
 		if err != nil || env.Message().Metadata[header.Optional] != c.want {

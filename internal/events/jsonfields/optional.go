@@ -21,40 +21,48 @@ const (
 	maxOptionalBytes = 1 << 10
 )
 
-// Optional returns the list of the paths that encoding/json may omit when it writes rt. It is never
-// empty.
+// Optional returns the list of the paths that encoding/json may omit when it writes rt. It is empty
+// if rt marshals itself: its fields are then unknown, like those of an external producer.
 var Optional = cached(func(rt reflect.Type) string {
-	list := strings.Join(optionalPaths(rt, "", nil), ",")
-	if len(list) > maxOptionalBytes || !metadata.Printable(list) {
-		return anyPath
+	if WritesJSON(rt) {
+		return ""
 	}
-	return cmp.Or(list, noPaths)
+	// A list that is too long drops its deepest paths first, so that the outer fields stay checked.
+	for _, depth := range []int{-1, 3, 2, 1} {
+		list := strings.Join(optionalPaths(rt, "", nil, depth), ",")
+		if len(list) <= maxOptionalBytes && metadata.Printable(list) {
+			return cmp.Or(list, noPaths)
+		}
+	}
+	return anyPath
 })
 
 // optionalPaths returns the optional paths below prefix, which is empty or ends with a dot. outer
-// contains the types around rt.
-func optionalPaths(rt reflect.Type, prefix string, outer []reflect.Type) (paths []string) {
+// contains the types around rt. depth is how many levels of structs are listed, or negative for all.
+func optionalPaths(rt reflect.Type, prefix string, outer []reflect.Type, depth int) (paths []string) {
 	recursive := slices.Contains(outer, rt)
 	outer = append(outer, rt)
 	switch kind := rt.Kind(); {
 	case rt == reflect.TypeFor[time.Time]():
 	case kind == reflect.Pointer && !recursive:
-		return optionalPaths(rt.Elem(), prefix, outer)
+		return optionalPaths(rt.Elem(), prefix, outer, depth)
 	case recursive, kind == reflect.Interface, WritesJSON(rt):
 		return []string{prefix + anyPath}
 	case WritesText(rt):
 	case kind == reflect.Map && !mayHaveFields(rt):
 		return []string{prefix + anyPath}
 	case kind == reflect.Map: // anyPath would hide a renamed field in the values
-		return append([]string{prefix + anyMember}, optionalPaths(rt.Elem(), prefix+anyMember+".", outer)...)
+		return append([]string{prefix + anyMember}, optionalPaths(rt.Elem(), prefix+anyMember+".", outer, depth)...)
 	case kind == reflect.Slice, kind == reflect.Array:
-		return optionalPaths(rt.Elem(), prefix, outer)
+		return optionalPaths(rt.Elem(), prefix, outer, depth)
+	case kind == reflect.Struct && depth == 0:
+		return []string{prefix + anyPath}
 	case kind == reflect.Struct:
 		for _, f := range Fields(rt) {
 			if !f.Required() {
 				paths = append(paths, prefix+f.JSON)
 			}
-			paths = append(paths, optionalPaths(f.Type, prefix+f.JSON+".", outer)...)
+			paths = append(paths, optionalPaths(f.Type, prefix+f.JSON+".", outer, depth-1)...)
 		}
 	}
 	return paths
