@@ -92,3 +92,28 @@ func TestGapOfAWatcherIsInHealthUnlessOnMissedHandlesIt(t *testing.T) {
 		})
 	}
 }
+
+// A process that starts after downtime has no state that the skipped events could have outdated.
+func TestBacklogFromBeforeTheStartIsNoGapInHealth(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		f := newFlow(t)
+		watching := func() *bus.Bus {
+			b := newBus(t, f.tr, bus.WithInbox(f.in), bus.WithSource("shop"))
+			bus.Watch(b, f.topic, func(context.Context, placed) {})
+			return b
+		}
+		start(t, watching()).mustStop(t)
+		if err := newBus(t, f.tr, bus.WithSource("shop")).Publish(t.Context(), f.topic, placedEvent(1, 1)); err != nil {
+			t.Fatal(err)
+		}
+		await.Virtual(15 * time.Minute)
+		b := watching()
+		r := start(t, b)
+		await.Virtual(5 * time.Second)
+		if problems := b.Health(t.Context()); len(problems) > 0 {
+			t.Errorf("Health returned %v, want no problem", problems)
+		}
+		r.mustStop(t)
+	})
+}

@@ -68,7 +68,7 @@ func (f *Feed) read(ctx context.Context) {
 		f.reportGap(ctx)
 		for _, c := range page.Copies {
 			old := !c.Published.IsZero() && c.Published.Before(f.oldest)
-			if old { // it may only seem old, because this process's clock is ahead
+			if old && f.gap == "" { // it may only seem old, because this process's clock is ahead
 				f.gap = gapOld
 			}
 			for ctx.Err() == nil && !old && !f.deliver(ctx, c) {
@@ -130,7 +130,7 @@ func (f *Feed) reportGap(ctx context.Context) {
 	}
 	f.gap = ""
 	f.log.WarnContext(ctx, "watchers may have missed events", "cause", cause)
-	if len(f.Missed) == 0 {
+	if len(f.Missed) == 0 && cause != gapOld { // a new process has no state from before its start
 		f.Monitor.WatchersMissed(cause)
 	}
 	defer f.begin(new(event.Envelope)).Returned()
