@@ -176,6 +176,12 @@ func TestWhichDeadLettersAreRedrivenAutomatically(t *testing.T) {
 			await.Virtual(time.Second)
 			r.want("new1 a", "", 1)
 		},
+		"after a later event, with any_order": func(r *rollout) {
+			r.leaveBehind("new1 a", "new1:dead", bus.WithAnyOrder())
+			r.run(notes, r.newHandler(), bus.WithAnyOrder())
+			await.Virtual(time.Second)
+			r.want("a new1", "", 1)
+		},
 		"not with ignore_unknown": func(r *rollout) {
 			r.leaveBehind("new1 a", "new1:holds a:held")
 			r.run(oldNotes, bus.WithIgnoreUnknown())

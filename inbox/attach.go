@@ -54,7 +54,7 @@ func (in *Inbox) Replay(cfg transport.SubscriberConfig) (transport.Subscriber, e
 // follows changes of broker.
 func (internals) Attach(in *Inbox, topic string, cfg transport.SubscriberConfig, t consume.Types) (consume.Attachment, *swap.Inbox, error) {
 	reader := rand.Text()[:readerLength]
-	r, err := in.replays.New(cfg, in.autoRedrive(cfg.Group, topic, reader, t.Read))
+	r, err := in.replays.New(cfg, in.autoRedrive(cfg.Group, topic, reader, t))
 	if err != nil {
 		return consume.Attachment{}, nil, err
 	}

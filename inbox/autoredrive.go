@@ -15,16 +15,17 @@ import (
 const readerLength = 10
 
 // autoRedrive returns the loop that redrives the dead letters which a subscription can read.
-func (in *Inbox) autoRedrive(group, topic, reader string, read consume.Read) func(context.Context) {
-	sub := autoredrive.Subscription{Subscription: store.Subscription{Group: group, Topic: topic}, Reader: reader, Read: read}
+func (in *Inbox) autoRedrive(group, topic, reader string, t consume.Types) func(context.Context) {
+	sub := autoredrive.Subscription{Subscription: store.Subscription{Group: group, Topic: topic}, Reader: reader, Read: t.Read, AnyOrder: t.AnyOrder}
 	return func(ctx context.Context) { in.marks.Run(ctx, sub) }
 }
 
 // redriveReadable is [autoredrive.Config.Redrive]. It is an ordinary redrive, so it is audited, and a
-// dead letter stays if a later event of its key was handled.
-func (in *Inbox) redriveReadable(ctx context.Context, sequences []int64, until time.Time) (int, error) {
+// dead letter stays if a later event of its key was handled, unless the subscription accepts any order.
+func (in *Inbox) redriveReadable(ctx context.Context, sequences []int64, until time.Time, anyOrder bool) (int, error) {
 	out, err := in.Redrive(ctx, Order{
 		Filter: Filter{Until: until}.Only(sequences...), By: "seambus", Why: "automatic redrive: another process can read the event",
+		OutOfOrder: anyOrder,
 	})
 	if errors.Is(err, ErrNotParked) { // another process was faster
 		return 0, nil

@@ -31,7 +31,7 @@ type Config struct {
 	Log   *sharedlog.Logger
 	Probe *dbpool.Probe
 	// Redrive redrives those of the dead letters that were written before until, and returns their number.
-	Redrive func(ctx context.Context, sequences []int64, until time.Time) (int, error)
+	Redrive func(ctx context.Context, sequences []int64, until time.Time, anyOrder bool) (int, error)
 }
 
 // Poller looks for the marks of one inbox. It is safe for concurrent use.

@@ -34,6 +34,8 @@ type Subscription struct {
 	Reader string
 	// Read returns nil if the process can read an event.
 	Read consume.Read
+	// AnyOrder is true if the handlers accept the events of a key in any order.
+	AnyOrder bool
 }
 
 // worker follows the marks of one subscription. Its memory does not grow with the number of unreadable
@@ -174,7 +176,7 @@ func (w *worker) checkPage(ctx context.Context, marks []inboxstore.Mark) (unchec
 	if len(readable) == 0 {
 		return unchecked, nil
 	}
-	n, err := w.cfg.Redrive(ctx, readable, newest.Add(time.Microsecond))
+	n, err := w.cfg.Redrive(ctx, readable, newest.Add(time.Microsecond), w.AnyOrder)
 	if err != nil {
 		return marks, err
 	}
