@@ -16,7 +16,7 @@ import (
 //
 // The process joins none of these groups, and [Stack.Run] returns an error if a handler is
 // registered. Relays, schedules and watchers still run. [Examine], [Create] and [Config.Describe]
-// still cover the whole file. See docs/guide/jobs.md#a-web-process-and-a-worker.
+// still cover the whole file. See docs/guide/jobs.md#separate-web-and-worker-processes.
 //
 // The memory transport cannot reach another process. If a handler's topic uses it, this process
 // runs no relay, and the worker publishes its events instead.

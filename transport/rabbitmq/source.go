@@ -176,7 +176,7 @@ func (s *source) revoke(reason error) {
 	all := func(delivery.Claim) bool { return true }
 	if found := timeoutRefusal.FindStringSubmatch(reason.Error()); found != nil {
 		if timeout, err := time.ParseDuration(found[1] + "ms"); err == nil {
-			remedy := fmt.Sprintf("raise consumer-timeout for queue %q; see docs/reference/rabbitmq.md#long-handlers", s.queue.name)
+			remedy := fmt.Sprintf("raise consumer-timeout for queue %q; see docs/reference/rabbitmq.md#consumer-timeout", s.queue.name)
 			s.sub.Expire(&transport.AckTimeoutError{Timeout: timeout, Remedy: remedy}, all)
 			return
 		}

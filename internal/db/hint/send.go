@@ -135,7 +135,7 @@ func (s *sender) start() {
 		c := slices.Collect(maps.Keys(hints))[0] // all have the same pool
 		st.err = notify(ctx, c.pool(c.db), hints)
 		if s.finish(st) {
-			c.log().Warn("notifications cannot be sent, other processes poll", "error", errtext.Clean(st.err), "see", "docs/reference/databases.md#hints")
+			c.log().Warn("notifications cannot be sent, other processes poll", "error", errtext.Clean(st.err), "see", "docs/reference/databases.md#notifications-listennotify")
 		}
 	}()
 }
