@@ -28,8 +28,8 @@ const (
 // subscription's first startup, and never moves an existing position on the broker.
 //
 // By default, a group starts with the oldest event. However, on the sql transport, Kafka and NATS,
-// its first startup with an inbox fails if an event has been waiting for it for over an hour,
-// because a new or renamed group would otherwise reprocess the topic's history. Pass
+// its first startup with an inbox fails if the group's backlog contains an event that is over an
+// hour old, because a new or renamed group would otherwise reprocess the topic's history. Pass
 // [BeginWithOldest] to confirm that this is intended.
 //
 // [BeginWithNew] stores the position on the broker before [Bus.Ready] is closed. It requires
@@ -37,11 +37,11 @@ const (
 // change of broker, or if the broker loses the position, the group resumes with the oldest event.
 // The first startup fails if the transport cannot skip events; see [transport.Beginner].
 //
-// On Kafka, NATS and the sql and memory transports, the group begins at its first startup, even if
-// `seambus create` ran earlier. On Kafka, this causes a rebalance if the group is already consuming
-// other topics. On RabbitMQ, and on SQS behind SNS, the group receives all events published since
-// its queue was created. `seambus verify` reports earlier events as "before the group's time", and
-// does not repair them.
+// On Kafka, NATS and the sql and memory transports, the group skips everything published before its
+// first startup, even if `seambus create` ran earlier. On Kafka, this causes a rebalance if the
+// group is already consuming other topics. On RabbitMQ, and on SQS behind SNS, the group receives
+// all events published since its queue was created. `seambus verify` reports earlier events as
+// "before the group's time", and does not repair them.
 func WithBeginning(b Beginning) SubscribeOption {
 	return subscribeOption{"bus.WithBeginning", b, func(s *subscription) {
 		if b != BeginWithOldest && b != BeginWithNew {

@@ -46,9 +46,9 @@ func WithDeadLetters(store event.DeadLetters) SharedOption {
 type OnDead int
 
 const (
-	// PassKey keeps handling later events with the same key. If the dead letter is redriven, it is
-	// handled out of order, after them. The inbox refuses a redrive that would overwrite newer data
-	// with older data.
+	// PassKey keeps handling later events with the same key. A redriven dead letter would then be
+	// handled out of order and could overwrite newer data, so the inbox refuses the redrive once a
+	// later event has been handled.
 	PassKey OnDead = iota
 	// HoldKey stores later events with the same key in the inbox until the dead letter is redriven
 	// or discarded, and then handles them in order. Other keys are not affected, and a dead letter
@@ -92,10 +92,10 @@ func WithKeepStale(keep bool) SharedOption {
 // crashes. Either way, an event that keeps crashing the process is eventually dead-lettered.
 //
 // With this option, a crash counts as an attempt for every event in progress. After two consecutive
-// crashed attempts, an event is isolated from other such events, so that the next crash is
-// attributed only to its cause. New events are not delayed. An event can therefore lose two
-// attempts to other events' crashes, so allow at least three attempts, and more if its own handler
-// can fail.
+// crashed attempts, an event is a suspect. A process handles only one suspect at a time, so that
+// the next crash is not blamed on the other suspects. New events are not delayed. An event can
+// therefore lose two attempts to other events' crashes, so allow at least three attempts, and more
+// if its own handler can fail.
 //
 // Duplicates that are delivered concurrently share one count, so each may use up an attempt.
 func WithDurableAttempts() SharedOption {
@@ -145,11 +145,11 @@ func outageLimit(s *shared) time.Duration {
 }
 
 // WithTimeout limits the duration of each handler call. The default is 30 seconds, and zero means
-// no limit. When the timeout expires, the handler's context is canceled, but its result still
-// counts. A handler that ignores its context keeps running and blocks its events, which is logged
-// and reported by [Bus.Health]. A database server rolls back the inbox transaction once it has been
-// idle for the timeout plus 10 seconds. Without a timeout, a frozen process keeps its events
-// locked.
+// no limit. When the timeout expires, the handler's context is canceled, but the bus still uses the
+// result that the handler returns. A handler that ignores its context keeps running and blocks its
+// events, which is logged and reported by [Bus.Health]. A database server rolls back the inbox
+// transaction once it has been idle for the timeout plus 10 seconds. Without a timeout, a frozen
+// process keeps its events locked.
 //
 // A rebalance can also interrupt a handler. When a partition moves to another process, its running
 // handlers have the transport's revoke_grace to finish ([WithDrainTimeout] for the first step of
@@ -178,10 +178,10 @@ func WithConcurrency(n int) SharedOption {
 //
 // A replica that has all the load receives at least about 90% of the limit. During a rollout the
 // lowest limit applies, and replicas without a limit are not counted. A crashed replica's share is
-// redistributed after ten seconds. If the database is unresponsive for ten seconds, running
-// replicas continue at a tenth of the limit, which stays reserved for ten minutes, and new replicas
-// wait. Coordination costs each replica two statements per second, or two every ten seconds while
-// idle.
+// redistributed after ten seconds. If the database is unresponsive for ten seconds, the running
+// replicas share a tenth of the limit, and new replicas wait. Each replica's part of that tenth
+// stays reserved for ten minutes after its last heartbeat. Coordination costs each replica two
+// statements per second, or two every ten seconds while idle.
 //
 // After an idle period, a replica may burst above the limit by one event plus 50 ms worth of
 // events. After a database stall, the burst may be one second's worth of events, four events, or

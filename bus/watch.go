@@ -76,7 +76,7 @@ func Watch[E event.Event](b *Bus, topic *event.Topic, fn func(context.Context, E
 //   - the database fails over, PostgreSQL restarts, or a restore removes copies that the process
 //     has read;
 //   - the transport reports a loss; or
-//   - a [Bus.Clone] resumes.
+//   - the watchers restart in a bus from [Bus.Clone].
 //
 // Without this option, or if fn panics, [Bus.Health] and `seambus status` report the gap for ten
 // minutes, but the process stays ready.

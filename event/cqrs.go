@@ -36,7 +36,7 @@ type cqrsNames struct {
 // marshaler reads the name from a different header.
 //
 // A message whose name the topic does not list is dead-lettered. On SQS, a Watermill consumer needs
-// sqs.Marshaler to read binary payloads, and headers that exceed the limit of ten attributes.
+// sqs.Marshaler to read messages that have a binary payload or more than ten headers.
 func (t *Topic) WithCQRS(marshaler interface {
 	Name(event any) string
 	NameFromMessage(msg *message.Message) string

@@ -53,8 +53,9 @@ func (t *Topic) WithEncryption(keys Keys) *Topic {
 	return &u
 }
 
-// AcceptPlain returns keys with which a consumer does not report unencrypted events. Use it if a
-// producer of the topic is not meant to encrypt. Events are still encrypted by [Topic.Encode].
+// AcceptPlain wraps keys so that a consumer accepts unencrypted events without reporting them. Use
+// it if a producer of the topic is not meant to encrypt. Events are still encrypted by
+// [Topic.Encode].
 func AcceptPlain(keys Keys) Keys { return acceptingPlain{orNoKeys(keys)} }
 
 type acceptingPlain struct{ Keys }
@@ -160,8 +161,8 @@ func (t *Topic) concealed(err error) error {
 }
 
 // Disclose marks err's message as safe to show because it contains no event data. When a handler
-// fails on an encrypted event, logs, spans and dead letters show only disclosed messages, without
-// those of the errors that wrap them. Disclose(nil) returns nil.
+// fails on an encrypted event, logs, spans and dead letters show only the messages of disclosed
+// errors, and omit any text that was added by wrapping them. Disclose(nil) returns nil.
 //
 //	var ErrNoStock = event.Disclose(errors.New("no stock"))
 func Disclose(err error) error {

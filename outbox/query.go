@@ -28,8 +28,8 @@ type Status struct {
 // Status reads the status from the database. Failed rows do not count toward Oldest.
 func (op *Operator) Status(ctx context.Context) (Status, error) { return op.StatusUpTo(ctx, 0) }
 
-// StatusUpTo is like [Operator.Status], but caps each count at most, so it stays fast with millions
-// of waiting rows. Zero means no cap.
+// StatusUpTo is like [Operator.Status], but the parameter most limits each count, so it stays fast
+// with millions of waiting rows. Zero means no limit.
 func (op *Operator) StatusUpTo(ctx context.Context, most int) (Status, error) {
 	d, err := op.store.Unpublished.Depth(ctx, most)
 	var t time.Time
@@ -86,7 +86,7 @@ func (f *Filter) chooses() bool {
 const (
 	StateScheduled = "scheduled" // recorded with RecordAt, and not due yet
 	StatePending   = "pending"   // to be published next
-	StateHeld      = "held"      // waits for its next attempt, or behind earlier rows of its key, which have failed or are many
+	StateHeld      = "held"      // waiting for a retry, or behind a failed row or a backlog with the same key
 	StateFailed    = "failed"    // refused permanently
 	StatePublished = "published" // done
 	StateDiscarded = "discarded" // given up by an operator
