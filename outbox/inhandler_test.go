@@ -5,6 +5,7 @@ import (
 	"database/sql"
 	"errors"
 	"fmt"
+	"sync"
 	"testing"
 	"time"
 
@@ -191,5 +192,28 @@ func TestOnMySQLAHandlerRepeatsAnEventThroughAWrapperThatCannotQuery(t *testing.
 		check(t, s.handle(func(ctx context.Context) error {
 			return s.box.Record(ctx, struct{ outbox.Execer }{inbox.Tx(ctx)}, topic, dated{ID: "a", At: time.Now()})
 		}))
+	}
+}
+
+// MySQL cannot run a second query on a connection while the rows of the first are being read.
+func TestGoroutinesOfAHandlerCanRepeatStoredIDsOnMySQL(t *testing.T) {
+	t.Parallel()
+	s := newShop(t, dialecttest.MySQL(t))
+	stored := note{Key: "a", ID: "stored"}
+	record(t, s.box, stored)
+	check(t, s.handle(func(ctx context.Context) error {
+		errs := make([]error, 50)
+		var calls sync.WaitGroup
+		for i := range errs {
+			calls.Go(func() { errs[i] = s.box.Record(ctx, inbox.Tx(ctx), notes, stored) })
+		}
+		calls.Wait()
+		if err := errors.Join(errs...); err != nil {
+			t.Error(err)
+		}
+		return nil
+	}))
+	if n := count(t, s.db, "true"); n != 1 {
+		t.Errorf("%d events are stored, want 1", n)
 	}
 }

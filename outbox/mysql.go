@@ -71,6 +71,8 @@ func (o *Outbox) insertAtCommit(ctx context.Context, tx Execer, keys event.Keys,
 	inHandler := t != nil && (isInboxTx(t, tx) || t.IsOpenOn(o.pool.Connections().ID()) && poolIn(tx) == nil)
 	target := holdTarget{o, rows[0].Topic, inHandler}
 	if inHandler { // tx may be a wrapper that cannot query
+		t.Lookup.Lock()
+		defer t.Lookup.Unlock()
 		if err := o.lookUpIDs(ctx, t.Tx, keys, target, rows); err != nil {
 			return 0, err
 		}

@@ -28,6 +28,8 @@ type Transaction struct {
 	Claims Claims
 	// Recorded has the first row that the handler has recorded with each chosen id. Package outbox fills it.
 	Recorded sync.Map
+	// Lookup is locked while package outbox reads rows in Tx. MySQL allows no other statement meanwhile.
+	Lookup sync.Mutex
 
 	mu        sync.Mutex // for after
 	after     []func()
