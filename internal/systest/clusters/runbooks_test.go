@@ -41,11 +41,11 @@ func allRunbooks() (all []runbook) {
 		prepare: separateBroker}, postgresSQL, postgresSQS, postgresPlain)
 
 	add("Dead letters", fault{name: "redrive dead letters", cause: redriveDeadLetters}, mariadbSQL)
-	add("Try now, or give up now", fault{name: "end the delay of events", cause: endDelays}, postgresSQL)
+	add("Retry or dead-letter a waiting event", fault{name: "end the delay of events", cause: endDelays}, postgresSQL)
 	add("Events that cannot be published", fault{name: "retry refused events", cause: retryRefusedEvents}, postgresSQS)
 	add("Pause a subscription", fault{name: "pause a group", cause: pauseGroup}, postgresSQL)
-	add("Let a new group handle past events", fault{name: "backfill a new group", cause: backfillNewGroup}, postgresSQS)
-	add("Handle old events again", fault{name: "handle old events again", cause: handleAgain, prepare: countVersions}, postgresSQL)
+	add("Backfill a new group", fault{name: "backfill a new group", cause: backfillNewGroup}, postgresSQS)
+	add("Reprocess events", fault{name: "handle old events again", cause: handleAgain, prepare: countVersions}, postgresSQL)
 	add(renaming, fault{name: "rename a group", cause: renameGroup}, mariadbSQL)
 	add("Retire a group", fault{name: "retire a group", cause: retireGroup, prepare: addMailGroup}, postgresSQL)
 	add("Erase events", fault{name: "erase a key", cause: eraseKey}, mariadbSQL)
@@ -58,21 +58,21 @@ const onlyReads = "its commands change nothing"
 // withoutRunbook has the other sections with commands in numbered steps, or with one that changes data.
 // The steps for more partitions have no command; addPartitionsSafely follows them.
 var withoutRunbook = map[string]string{
-	"Update Seambus":              "the cases in migrations_test.go follow it",
-	"A service is scaled to zero": "pauseGroup pauses; promtool tests the alert",
-	"Did everything arrive?":      "each case ends with its command",
+	"Upgrade Seambus":             "the cases in migrations_test.go follow it",
+	"Scale to zero":               "pauseGroup pauses; promtool tests the alert",
+	"Check for lost events":       "each case ends with its command",
 	"Use your own migration tool": "the package internal/systest/migrationtools follows it",
-	"A group fails":               onlyReads,
-	"A group is late":             onlyReads,
-	"Is everything running?":      onlyReads,
-	"Something cannot be seen":    onlyReads,
+	"A group is failing":          onlyReads,
+	"High consumer lag":           onlyReads,
+	"Check the status":            onlyReads,
+	"The status is unknown":       onlyReads,
 	"Find an event":               onlyReads,
-	"Change a retention":          onlyReads,
-	"The outbox does not empty":   "it reads, and starts a relay as retryRefusedEvents does",
+	"Change retention":            onlyReads,
+	"The outbox is not draining":  "it reads, and starts a relay as retryRefusedEvents does",
 	"Stale events":                "restoreProducer lists and redrives stale events",
 	"Discard a dead letter":       "the tests of cmd/cli run its commands",
 	"Use the console":             "the console has its own tests",
-	"Practise failures":           "a drill has its own database and broker",
+	"Failure drills":              "a drill has its own database and broker",
 }
 
 func runbookCases() (all []testCase) {

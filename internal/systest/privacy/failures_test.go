@@ -57,7 +57,7 @@ func TestMissingKeyIsAnOutage(t *testing.T) {
 				await.Virtual(time.Minute)
 				k.DeadLettered().Want(0)
 				k.Handled().Want(0)
-				if health := fmt.Sprint(k.Bus().Health(t.Context())); !strings.Contains(health, `no attempts: event: decrypt with key "first"`) {
+				if health := fmt.Sprint(k.Bus().Health(t.Context())); !strings.Contains(health, `without using up their retries: event: decrypt with key "first"`) {
 					t.Error(health)
 				}
 				if configured {
