@@ -33,7 +33,7 @@ type sharedCall struct {
 	done   chan error   // result of InTx
 }
 
-var errNoResult = errors.New("outbox: transaction: the function did not return")
+var errNoResult = errors.New("outbox: transaction: the function panicked or exited its goroutine, so its changes were rolled back")
 
 // inSharedTx runs fn in its own transaction if no other one runs. Otherwise fn shares the next
 // transaction with the other calls that wait. fn always runs on the goroutine of its caller, so a
