@@ -93,9 +93,9 @@ func WithKeepStale(keep bool) SharedOption {
 //
 // With this option, a crash counts as an attempt for every event in progress. After two consecutive
 // crashed attempts, an event is a suspect. A process handles only one suspect at a time, so that
-// the next crash is not blamed on the other suspects. New events are not delayed. An event can
-// therefore lose two attempts to other events' crashes, so allow at least three attempts, and more
-// if its own handler can fail.
+// the next crash is not blamed on the other suspects. New events are not delayed. Before an event
+// becomes a suspect, crashes caused by other events can use up two of its attempts. Allow at least
+// three attempts, and more if its own handler can fail.
 //
 // Duplicates that are delivered concurrently share one count, so each may use up an attempt.
 func WithDurableAttempts() SharedOption {
@@ -179,9 +179,10 @@ func WithConcurrency(n int) SharedOption {
 // A replica that has all the load receives at least about 90% of the limit. During a rollout the
 // lowest limit applies, and replicas without a limit are not counted. A crashed replica's share is
 // redistributed after ten seconds. If the database is unresponsive for ten seconds, the running
-// replicas share a tenth of the limit, and new replicas wait. Each replica's part of that tenth
-// stays reserved for ten minutes after its last heartbeat. Coordination costs each replica two
-// statements per second, or two every ten seconds while idle.
+// replicas slow down to a combined 10% of the limit, and new replicas wait. Because a silent
+// replica may still be running at that reduced rate, its part of the 10% stays reserved for ten
+// minutes after its last heartbeat. Coordination costs each replica two statements per second, or
+// two every ten seconds while idle.
 //
 // After an idle period, a replica may burst above the limit by one event plus 50 ms worth of
 // events. After a database stall, the burst may be one second's worth of events, four events, or
@@ -220,8 +221,8 @@ func WithLargestEvent(n int) SharedOption {
 // return value matters, so calling Ack on the message has no effect. See docs/guide/platform.md for
 // an example, and docs/reference/watermill.md for which Watermill middleware to keep.
 //
-// Middleware can skip an event by returning nil without calling the handler. However, if an earlier
-// attempt failed or had to wait, the skipped event is dead-lettered.
+// Middleware can skip an event by returning nil without calling the handler. However, if the event
+// has already failed or waited in the inbox, skipping it dead-letters it.
 //
 // An event that is moved into the inbox behind a failing event with the same key passes through the
 // middleware twice: when it is stored, and when it is handled.
