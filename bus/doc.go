@@ -24,8 +24,8 @@
 //   - [Handle] and [On] run each event in its own transaction. Start with these.
 //   - [Call] waits for an external system, such as an email service, without holding a database
 //     connection.
-//   - [HandleBatch] and [OnBatch] commit many events together. [Each] adapts a single-event handler
-//     to batches.
+//   - [HandleBatch] and [OnBatch] commit many events together. To use a single-event handler with
+//     them, wrap it in [Each].
 //   - [github.com/seambus/seambus/bus/pgxbus.Writes] queues PostgreSQL statements, and has the
 //     highest throughput.
 //   - [Watch] runs in every replica, for example to invalidate a cache or push updates to browsers.

@@ -179,14 +179,15 @@ func WithConcurrency(n int) SharedOption {
 // A replica that has all the load receives at least about 90% of the limit. During a rollout the
 // lowest limit applies, and replicas without a limit are not counted. A crashed replica's share is
 // redistributed after ten seconds. If the database is unresponsive for ten seconds, the running
-// replicas slow down to a combined 10% of the limit, and new replicas wait. Because a silent
-// replica may still be running at that reduced rate, its part of the 10% stays reserved for ten
-// minutes after its last heartbeat. Coordination costs each replica two statements per second, or
-// two every ten seconds while idle.
+// replicas slow down to a combined 10% of the limit, and new replicas wait. A replica that has
+// stopped sending heartbeats may have lost the database rather than crashed, so its part of that
+// 10% stays reserved for ten minutes after its last heartbeat. Coordination costs each replica two
+// statements per second, or two every ten seconds while idle.
 //
 // After an idle period, a replica may burst above the limit by one event plus 50 ms worth of
-// events. After a database stall, the burst may be one second's worth of events, four events, or
-// the batches that were waiting.
+// events. After a database stall, the events that had already passed the limiter reach the handler
+// together: up to one second's worth (or four events, if that is more) or, for a batch handler, the
+// batches that were waiting.
 func WithRateLimit(perSecond float64) SharedOption {
 	return sharedOption{"bus.WithRateLimit", perSecond, func(s *shared) error {
 		if perSecond < 0 || math.IsNaN(perSecond) || math.IsInf(perSecond, 0) {
