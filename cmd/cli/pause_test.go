@@ -37,7 +37,7 @@ func TestPauseAndResumeARunningService(t *testing.T) {
 		t.Errorf("%d dead letters, want none", n)
 	}
 
-	wantText(t, i.command(exitNoRow, words("inbox pause --group shippers --topic orders --by ann --why x")...), `knows no group "shippers"`)
+	wantText(t, i.command(exitNoRow, words("inbox pause --group shippers --topic orders --by ann --why x")...), `has no group "shippers"`)
 	wantText(t, i.command(exitNoRow, words("inbox pause --group shippig --by ann --why x")...), `did you mean "shipping"?`)
 	wantText(t, i.command(exitNoRow, words("inbox pause --group shipping --topic order --by ann --why x")...), "choose from: orders;")
 	wantText(t, i.command(exitUsage, words("inbox pause --group shippers --force --by ann --why x")...), "--force requires --topic")
