@@ -57,6 +57,7 @@ func register(k *bustest.Kit) {
 // The copied test compiles as it is shown. It fails until the handler is registered, and then
 // delivers the event to it.
 func TestCopiedTestDeliversTheEvent(t *testing.T) {
+	testlevel.Nightly(t)
 	testlevel.All(t) // it builds a program
 	t.Parallel()
 	s := newSite(t)

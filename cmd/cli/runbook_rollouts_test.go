@@ -107,6 +107,7 @@ func (r *rollout) wantNoWarning() {
 }
 
 func TestNoRolloutOfAChangeOfBrokerRaisesAnAlarm(t *testing.T) {
+	testlevel.Nightly(t)
 	testlevel.Long(t)
 	t.Parallel()
 	for _, order := range []string{"shop billing", "billing shop"} {
@@ -128,6 +129,7 @@ func TestNoRolloutOfAChangeOfBrokerRaisesAnAlarm(t *testing.T) {
 }
 
 func TestGoingBackFromAChangeOfBrokerRaisesNoAlarm(t *testing.T) {
+	testlevel.Nightly(t)
 	testlevel.Long(t)
 	inRollout(t, func(r *rollout) {
 		for _, order := range []string{"shop billing", "billing shop"} {
@@ -144,6 +146,7 @@ func TestGoingBackFromAChangeOfBrokerRaisesNoAlarm(t *testing.T) {
 }
 
 func TestMessagesOnTheBrokerThatAGroupDoesNotReadAreNotAlwaysCopies(t *testing.T) {
+	testlevel.Nightly(t)
 	testlevel.Long(t)
 	inRollout(t, func(r *rollout) {
 		r.deploy("shop")
@@ -163,6 +166,7 @@ func TestMessagesOnTheBrokerThatAGroupDoesNotReadAreNotAlwaysCopies(t *testing.T
 }
 
 func TestEventsThatAMiddlewareDropsRaiseNoAlarmInAChangeOfBroker(t *testing.T) {
+	testlevel.Nightly(t)
 	testlevel.Long(t)
 	inRollout(t, func(r *rollout) {
 		r.middleware = append(r.middleware, func(next message.HandlerFunc) message.HandlerFunc {

@@ -13,6 +13,7 @@ import (
 	"github.com/seambus/seambus/inbox"
 	"github.com/seambus/seambus/internal/testkit/await"
 	"github.com/seambus/seambus/internal/testkit/dialecttest"
+	"github.com/seambus/seambus/internal/testkit/testlevel"
 	"github.com/seambus/seambus/middleware"
 	"github.com/seambus/seambus/saga"
 )
@@ -53,6 +54,7 @@ func registerLabels(stack *config.Stack) error {
 
 // The test follows docs/operations/change-broker.md by the exit codes alone, while the traffic goes on.
 func TestReplicasWithSlowCallsAndASagaDoNotNoticeAChangeOfBroker(t *testing.T) {
+	testlevel.Nightly(t)
 	t.Parallel()
 	m, log := newMovingSystem(t), dialecttest.Postgres(t).DSN
 	for name, url := range m.brokers { // a slow machine must not cost a lease, which would repeat a call

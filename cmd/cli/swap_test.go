@@ -132,6 +132,7 @@ func (m *movingSystem) wantEachEffectOnce() {
 }
 
 func TestARunningSystemMovesFromSQLToKafkaToSQSAndBack(t *testing.T) {
+	testlevel.Nightly(t)
 	t.Parallel()
 	m := startMovingSystem(t, "sql", "billing", "mail")
 	shop, billing, mail := m.shop, m.groups[0], m.groups[1]
@@ -222,6 +223,7 @@ func rabbitURL(t testing.TB) string {
 }
 
 func TestARunningSystemMovesBetweenTwoKafkaClusters(t *testing.T) {
+	testlevel.Nightly(t)
 	t.Parallel()
 	m := startMovingSystem(t, "kafka", "billing")
 	billing := m.groups[0]

@@ -221,6 +221,7 @@ func (m *market) wantDecisions(s service) {
 }
 
 func TestCheckoutThatWasStoppedAcrossItsDeadlinesDecidesTheSame(t *testing.T) {
+	testlevel.Nightly(t)
 	eachBroker(t, func(t *testing.T, m *market) {
 		db := m.open("checkout.db")
 		m.setDeadlines(db)
@@ -238,6 +239,7 @@ func TestCheckoutThatWasStoppedAcrossItsDeadlinesDecidesTheSame(t *testing.T) {
 }
 
 func TestRestoredCheckoutDecidesTheSame(t *testing.T) {
+	testlevel.Nightly(t)
 	eachBroker(t, func(t *testing.T, m *market) {
 		live := m.open("checkout.db")
 		m.setDeadlines(live)

@@ -71,6 +71,7 @@ func startWorker(t *testing.T, d dialecttest.Database, broker string) (kill func
 }
 
 func TestKilledProcessesCompleteOrCompensateEachOrderOnce(t *testing.T) {
+	testlevel.Nightly(t)
 	t.Parallel()
 	orders := testlevel.Size(20, 20, 2000)
 	dialecttest.EachServer(t, func(t *testing.T, d dialecttest.Database) {

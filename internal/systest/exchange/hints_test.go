@@ -18,6 +18,7 @@ import (
 var phaseLength = flag.Duration("phase", 500*time.Millisecond, "how long each phase of the rollout with hints lasts")
 
 func TestReleasedProgramExchangesHintsWithThisVersion(t *testing.T) {
+	testlevel.Nightly(t)
 	testlevel.All(t)
 	t.Parallel()
 	d := ownDatabase(t)

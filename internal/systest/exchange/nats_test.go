@@ -24,6 +24,7 @@ import (
 
 // In a rollout forth and back, each event is handled once and in order, and no key by two members at a time.
 func TestReleasedMembersShareAGroupOnNATS(t *testing.T) {
+	testlevel.Nightly(t)
 	testlevel.All(t)
 	t.Parallel()
 	server := testlevel.Server(t, "SEAMBUS_NATS_SERVERS")

@@ -41,6 +41,7 @@ func eachDatabase(t *testing.T, scene string, test func(*testing.T, *sql.DB)) {
 		for _, year := range []int{2000, 2060} {
 			t.Run(fmt.Sprint("sqlite in ", year), func(t *testing.T) {
 				testlevel.All(t)
+				testlevel.Nightly(t)
 				t.Parallel()
 				d := dialecttest.SQLite(t)
 				synctest.Test(t, func(t *testing.T) {

@@ -2,7 +2,7 @@
 //
 //	make test      go test -short: nothing but Go, and PostgreSQL for the central tests
 //	make check     the same with SEAMBUS_TEST_ALL_POSTGRES set: PostgreSQL for all, and the long tests
-//	.ci/run        go test with all servers, but without most duplicate cases on MariaDB
+//	.ci/run        go test with all servers, but without the nightly tests and most duplicate cases on MariaDB
 //	make test-all  go test -race, with all servers
 //	make soak      go test with SEAMBUS_TEST_SOAK set: real time and great numbers
 //
@@ -37,6 +37,15 @@ func Long(tb testing.TB) {
 	tb.Helper()
 	if os.Getenv("SEAMBUS_TEST_SKIP_LONG") != "" {
 		tb.Skip("make check and make test-all run this test")
+	}
+}
+
+// Nightly marks a test that is too slow for each change, such as one that runs a fleet of
+// processes. Only the servers stage of .ci/run skips it.
+func Nightly(tb testing.TB) {
+	tb.Helper()
+	if os.Getenv("SEAMBUS_TEST_SKIP_NIGHTLY") != "" {
+		tb.Skip("make test-all runs this test")
 	}
 }
 
