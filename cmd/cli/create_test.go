@@ -306,7 +306,7 @@ func TestDryRunCreatesNoFileAndPrintsNoIncompleteJSON(t *testing.T) {
 	var out, errOut strings.Builder
 	code := run(t.Context(), []string{"create", "--dry-run", "--json", "--config", billingFile(t, "transport: pigeon://roof"), "--config", good}, &out, &errOut,
 		func() transport.Settings { return new(pigeon) })
-	if code != exitFailed || out.Len() > 0 || !strings.Contains(errOut.String(), "the driver of pigeon cannot tell") {
+	if code != exitFailed || out.Len() > 0 || !strings.Contains(errOut.String(), "the driver of pigeon cannot report") {
 		t.Errorf("exit code %d: %s%s", code, &out, &errOut)
 	}
 }
