@@ -42,7 +42,7 @@ func TestOnAnOpaqueBrokerOnlyALaterEventProvesALoss(t *testing.T) {
 		s.Publish("b2")
 		s.Applied("a1 b2")
 		const found = "missing Applied=2 Missing=1 Unknown=1 Overtaken=1"
-		s.Want(found+" b1<", "cannot list its waiting events")
+		s.Want(found+" b1<", "does not show which events wait")
 		s.Repair(verifytest.Signed, found+" Repaired=1 Refused=1 b1<")
 		s.Applied("a1 b2 c1")
 	})

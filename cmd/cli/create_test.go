@@ -276,7 +276,7 @@ func TestCreateSaysWhatItCouldNotDo(t *testing.T) {
 	var out strings.Builder
 	code := run(t.Context(), []string{"create", "--config", billingFile(t, "transport: pigeon://roof"), "--config", good}, &out, &out,
 		func() transport.Settings { return new(pigeon) })
-	for _, want := range []string{"the driver of pigeon cannot create", "0 changes, incomplete", "migrated the tables", "created topic orders\n"} {
+	for _, want := range []string{"the pigeon driver cannot create", "0 changes, incomplete", "migrated the tables", "created topic orders\n"} {
 		if code != exitFailed || !strings.Contains(out.String(), want) {
 			t.Errorf("exit code %d, want %q in\n%s", code, want, &out)
 		}

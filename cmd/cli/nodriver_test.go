@@ -84,7 +84,7 @@ func TestCheckWithTheDriverNamesThePromisesThatAPubSubLacks(t *testing.T) {
 		return pubsub.Config{Publisher: struct{ message.Publisher }{gochannel.NewGoChannel(gochannel.Config{}, nil)}}, nil
 	})
 	wantAnswers(t, pubSubFile(t), driver, []pubSubAnswer{
-		{"check", exitOK, `(?s)warn .*in any order.*warn .*watchers of topic "prices".*unknown .*cannot check the broker`},
+		{"check", exitOK, `(?s)warn .*out of order.*warn .*watchers of topic "prices".*unknown .*cannot check the broker`},
 		{"check --set subscriptions.orders/billing.on_dead=hold", exitWrong, `wrong .*on_dead: blocking a key behind a dead letter needs ordered delivery`},
 		{"drill all", exitUsage, "the pigeon transport does not guarantee"},
 	})

@@ -264,7 +264,7 @@ func (p *processes) awaitJoined(i int) {
 	await.That(p.t, client+" is in the group", func() bool {
 		described, _ := p.cluster.admin.DescribeGroups(p.t.Context(), p.group)
 		g := described[p.group]
-		return g.State == "Stable" && slices.ContainsFunc(g.Members, func(m kadm.DescribedGroupMember) bool { return m.ClientID == client })
+		return g.State == "Stable" && slices.ContainsFunc(g.Members, func(m kadm.DescribedGroupMember) bool { return kafkatest.IsClient(m.ClientID, client) })
 	})
 }
 

@@ -208,7 +208,7 @@ func TestStatusAndHealthShowASubscriptionThatOnlyFails(t *testing.T) {
 					wmtest.Must(t, b.Publish(t.Context(), dishes, dish{Table: table}))
 				}
 				await.Virtual(45 * time.Second)
-				if found, health := k.status(), fmt.Sprint(b.Health(t.Context())); !strings.Contains(found, "handles nothing") || !strings.Contains(health, want) {
+				if found, health := k.status(), fmt.Sprint(b.Health(t.Context())); !strings.Contains(found, "handles no events") || !strings.Contains(health, want) {
 					t.Errorf("status: %s\nhealth: %s", found, health)
 				}
 			})

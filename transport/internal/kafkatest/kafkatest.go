@@ -29,6 +29,12 @@ func RealBrokers() []string {
 	return strings.Split(list, ",")
 }
 
+// IsClient reports whether a group member's client ID is the configured one. A consumer with an
+// inbox appends a label to it.
+func IsClient(memberClientID, configured string) bool {
+	return memberClientID == configured || strings.HasPrefix(memberClientID, configured+"-inbox")
+}
+
 // EndSessions removes the members with a client id from a group, as their session timeout would.
 // So sessions can be too long for a busy machine to end them. Any goroutine may call EndSessions.
 func EndSessions(tb testing.TB, brokers []string, group, clientID string) {
@@ -60,7 +66,7 @@ func endSessions(ctx context.Context, client *kgo.Client, group, clientID string
 			return err
 		}
 		for _, m := range g.Members {
-			if m.ClientID == clientID {
+			if IsClient(m.ClientID, clientID) {
 				leave.Members = append(leave.Members, kmsg.LeaveGroupRequestMember{MemberID: m.MemberID})
 			}
 		}
