@@ -356,7 +356,7 @@ func TestScheduleInTheFutureIsFailingUntilItsRemedyIsApplied(t *testing.T) {
 		_, err := d.db.Exec(`UPDATE seambus_outbox_recurring SET done_at = done_at + 8 * 3600`) // as after a clock that was ahead
 		noError(d.T, err)
 		d.sleepTo("1 01:05")
-		_, remedy, found := strings.Cut(fmt.Sprint(box.Failing()), "begin again: ")
+		_, remedy, found := strings.Cut(fmt.Sprint(box.Failing()), "restart the schedule: ")
 		if !found || strings.Count(d.log.String(), remedy) != 1 {
 			d.Fatalf("Failing returns %v, and the log is\n%s", box.Failing(), &d.log)
 		}

@@ -119,7 +119,7 @@ func TestAnEventOfAFormerlyIgnoredTypeThatARestoreHasLostIsNotIgnored(t *testing
 		s.Exec(`UPDATE seambus_retentions SET types = $1 {all}`, backup)
 		s.Exec(`DELETE FROM seambus_inbox WHERE event_id = 'after' {all}`)
 		deploy()
-		s.Want("unknown Applied=2 Ignored=1 Unknown=1", "a restore lost")
+		s.Want("unknown Applied=2 Ignored=1 Unknown=1", "a restore has lost")
 		s.Repair(verifytest.Signed, "unknown Applied=2 Ignored=1 Unknown=1 Repaired=1")
 		s.Await(`SELECT event_id FROM seambus_inbox WHERE partition_key = 'v'`, "after")
 		s.Want("complete Applied=3 Ignored=1")
@@ -165,7 +165,7 @@ func TestAnEventThatStillWaitedForTheOldReleaseIsNotIgnoredAfterARestore(t *test
 		s.Exec(`DELETE FROM seambus_inbox`)
 		s.Start(handleViewed)
 		await.Virtual(time.Hour)
-		s.Want("unknown Ignored=1 Unknown=1", "a restore lost")
+		s.Want("unknown Ignored=1 Unknown=1", "a restore has lost")
 	})
 }
 

@@ -64,7 +64,7 @@ func TestWhatCannotBeKnownIsUnknownAndNotRepaired(t *testing.T) {
 		s.Publish("b1")
 		_, err := s.Inbox.Forget(s.Context(), inbox.ForgetRequest{Group: "billing", Key: "b", By: "ada", Why: "test"})
 		s.Must(err)
-		unknown("unknown Unknown=1", "forget")
+		unknown("unknown Unknown=1", "an operator has deleted IDs")
 
 		s.Publish("c1!")
 		s.Services[0].Broker, s.Services[1].Broker = "live", "staging"

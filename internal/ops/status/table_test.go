@@ -266,7 +266,7 @@ func named(r *Report) string {
 			return "error"
 		}
 	}
-	if slices.ContainsFunc(r.Problems, func(p Problem) bool { return strings.Contains(p.Text, `of the key "bad"`) }) {
+	if slices.ContainsFunc(r.Problems, func(p Problem) bool { return strings.Contains(p.Text, `with key "bad"`) }) {
 		return "event"
 	}
 	return "-"
