@@ -134,7 +134,8 @@ func On(ctx context.Context, db *sql.DB, on *bus.Bus, box *outbox.Outbox, cache 
 	}
 	// One process handles an event, and each process has browsers. So each one watches the follow-up event.
 	bus.Watch(on, topic, func(context.Context, written) { b.Wake() }, bus.OnMissed(func(context.Context) { b.Wake() }))
-	bus.Handle(on, contract.Orders, Group, b.moved)
+	// Each event contains the order's whole status, so later events need not wait for a dead letter.
+	bus.Handle(on, contract.Orders, Group, b.moved, bus.WithOnDead(bus.PassKey))
 	bus.Subscribe(on, contract.Fulfillment, Group,
 		bus.On(func(ctx context.Context, e contract.FulfillmentStarted) error {
 			return b.fulfillment(ctx, e.OrderID, e.EventType())
