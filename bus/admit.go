@@ -30,7 +30,7 @@ func (b *beginner) admit(ctx context.Context) error {
 	}
 	switch {
 	case pastErr != nil: // an inbox also works without privileges on that table
-		return nil
+		return nil //nolint:nilerr // see above
 	case b.past.Ran:
 		return b.compareBroker(ctx)
 	case b.beginningSet || b.watchers != nil:

@@ -115,7 +115,7 @@ func TestTheCommitOfAHandlerWaitsForARunningInTx(t *testing.T) {
 		var kept context.Context
 		go func() {
 			done <- s.handle(func(ctx context.Context) error {
-				kept = context.WithoutCancel(ctx)
+				kept = context.WithoutCancel(ctx) //nolint:fatcontext // the test uses it after the handler has returned
 				go func() { done <- s.save(kept, "a", func(*sql.Tx) error { close(running); <-returned; return nil }) }()
 				<-running
 				return nil

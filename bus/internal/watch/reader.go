@@ -66,18 +66,23 @@ func (f *Feed) read(ctx context.Context) {
 			f.gap = gapCopies
 		}
 		f.reportGap(ctx)
-		for _, c := range page.Copies {
-			old := !c.Published.IsZero() && c.Published.Before(f.oldest)
-			if old && f.gap == "" { // it may only seem old, because this process's clock is ahead
-				f.gap = gapOld
-			}
-			for ctx.Err() == nil && !old && !f.deliver(ctx, c) {
-				clock.Sleep(ctx, retryPause)
-			}
-		}
+		f.deliverAll(ctx, page.Copies)
 		if !page.More && f.gap == "" {
 			f.done.Store(f.position.Number)
 			polls = f.rest(ctx, f.pause(changes))
+		}
+	}
+}
+
+// deliverAll passes the copies to the watchers, except those published long before the process started.
+func (f *Feed) deliverAll(ctx context.Context, copies []watchstore.Copy) {
+	for _, c := range copies {
+		old := !c.Published.IsZero() && c.Published.Before(f.oldest)
+		if old && f.gap == "" { // it may only seem old, because this process's clock is ahead
+			f.gap = gapOld
+		}
+		for ctx.Err() == nil && !old && !f.deliver(ctx, c) {
+			clock.Sleep(ctx, retryPause)
 		}
 	}
 }

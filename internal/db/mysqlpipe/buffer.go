@@ -90,7 +90,7 @@ func (b *buffer) read(offset int64) (_ entry, next int64, _ error) {
 	if err != nil {
 		return entry{}, 0, err
 	}
-	length := int64(binary.LittleEndian.Uint64(head)) //nolint:gosec // appendTo has written it
+	length := int64(binary.LittleEndian.Uint64(head))
 	body, err := b.bytes(offset+lengthBytes, length)
 	if err != nil {
 		return entry{}, 0, err
@@ -140,7 +140,7 @@ func (e entry) appendTo(b []byte) ([]byte, error) {
 			return nil, fmt.Errorf("a wrapper has changed an argument of the INSERT to %T: pass the *sql.Tx inside it", v)
 		}
 	}
-	binary.LittleEndian.PutUint64(b[start:], uint64(len(b)-start-lengthBytes)) //nolint:gosec // not negative
+	binary.LittleEndian.PutUint64(b[start:], uint64(len(b)-start-lengthBytes))
 	return b, nil
 }
 

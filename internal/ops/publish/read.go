@@ -35,7 +35,7 @@ func Read(r io.Reader, form *Form) (*Events, error) {
 	err := eachValue(input.NewReader(r, maxBytes), func(line int, value []byte) error {
 		e, err := form.event(value)
 		if bad.add(line, err); err != nil {
-			return nil
+			return nil //nolint:nilerr // bad collects the errors of all lines
 		}
 		e.line = line
 		return events.spool.add(e)
@@ -55,7 +55,7 @@ func Read(r io.Reader, form *Form) (*Events, error) {
 // findDuplicateIDs bounds its memory by reading the events once for each perPass of them. Each pass
 // looks at a different share of the IDs.
 func (e *Events) findDuplicateIDs(perPass int, bad *problems) error {
-	seeds, passes := [2]maphash.Seed{maphash.MakeSeed(), maphash.MakeSeed()}, uint64(e.Len()/perPass+1) //nolint:gosec // it is positive
+	seeds, passes := [2]maphash.Seed{maphash.MakeSeed(), maphash.MakeSeed()}, uint64(e.Len()/perPass+1)
 	lines := make(map[[2]uint64]int)
 	for pass := range passes {
 		clear(lines)

@@ -26,7 +26,7 @@ type spool struct {
 type spoolHeader struct{ Line, Version, Key, ID, Payload uint64 }
 
 func (s *spool) add(e raw) (err error) {
-	header := spoolHeader{uint64(e.line), e.version, uint64(len(e.key)), uint64(len(e.id)), uint64(len(e.payload))} //nolint:gosec // a line is positive
+	header := spoolHeader{uint64(e.line), e.version, uint64(len(e.key)), uint64(len(e.id)), uint64(len(e.payload))}
 	s.tail, _ = binary.Append(s.tail, binary.LittleEndian, header)                                                  // the type has a fixed size
 	s.tail = append(append(append(s.tail, e.key...), e.id...), e.payload...)
 	if s.count++; len(s.tail) < spoolMemory {
@@ -59,7 +59,7 @@ func (s *spool) each(form *Form, fn func(raw) error) error {
 		if _, err := io.ReadFull(r, data); err != nil {
 			return spoolError(err)
 		}
-		e := raw{form: form, line: int(h.Line), version: h.Version} //nolint:gosec // it was an int
+		e := raw{form: form, line: int(h.Line), version: h.Version}
 		e.key, e.id, e.payload = string(data[:h.Key]), string(data[h.Key:][:h.ID]), data[h.Key+h.ID:]
 		if err := fn(e); err != nil {
 			return err
