@@ -27,7 +27,7 @@ type spoolHeader struct{ Line, Version, Key, ID, Payload uint64 }
 
 func (s *spool) add(e raw) (err error) {
 	header := spoolHeader{uint64(e.line), e.version, uint64(len(e.key)), uint64(len(e.id)), uint64(len(e.payload))}
-	s.tail, _ = binary.Append(s.tail, binary.LittleEndian, header)                                                  // the type has a fixed size
+	s.tail, _ = binary.Append(s.tail, binary.LittleEndian, header) // the type has a fixed size
 	s.tail = append(append(append(s.tail, e.key...), e.id...), e.payload...)
 	if s.count++; len(s.tail) < spoolMemory {
 		return nil

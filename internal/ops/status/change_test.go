@@ -50,7 +50,7 @@ func TestAGroupInAChangeIsJudgedOnTheBrokersThatItReads(t *testing.T) {
 		"copies on the old broker":      {copies, runs, nil, false, new(Age), "warning leftover {0 0s 1}"},
 		"copies on SQS":                 {state{Lag: 5, Oldest: -1, Members: -1}, runs, beats, false, new(Age), "fine {0 0s 1}"},
 		"copies wait for --record":      {unknownState, stuck, beats, false, new(Age), "fine {0 0s 1}"},
-		"may be duplicates":                 {runs, copies, nil, true, &Age{Doubt: noOutbox}, "unknown unknown leftover {-1 -1ns 1}"},
+		"may be duplicates":             {runs, copies, nil, true, &Age{Doubt: noOutbox}, "unknown unknown leftover {-1 -1ns 1}"},
 		"not copies":                    {runs, copies, nil, true, &Age{Oldest: long, Lacking: 2}, "critical stalled leftover {2 4m0s 1}"},
 		"stalled on the broker it uses": {stuck, copies, nil, true, &Age{Doubt: noOutbox}, "critical stalled leftover {5 -1ns 1}"},
 		"stalled on one of both":        {runs, stuck, nil, false, nil, "critical stalled {5 4m0s 1}"},
