@@ -1,7 +1,7 @@
 - promise: The simulation finds watchers that get the events of a key out of order.
   file: bus/internal/watch/reader.go
-  old: range page.Copies {
-  new: range slices.Backward(page.Copies) {
+  old: range copies {
+  new: range slices.Backward(copies) {
   package: internal/systest/simulation
   test: TestArrangedHistoriesKeepThePromises/watchers
 

@@ -76,7 +76,7 @@ func TestConfigurationNamesTheCause(t *testing.T) {
 	const valid = "version: 1\ntransport: memory://\n"
 	for want, text := range map[string]string{
 		"at most 20 levels":              valid + "a: " + strings.Repeat("[", 600) + strings.Repeat("]", 600),
-		"the limit is 50000":                  valid + "a: [" + strings.Repeat("1,", 50_000) + "]",
+		"the limit is 50000":             valid + "a: [" + strings.Repeat("1,", 50_000) + "]",
 		"has a key of 300 bytes":         valid + strings.Repeat("a", 300) + ": 1",
 		"f:1: has a Markdown code fence": "```yaml\n" + valid + "```\n",
 		"f:4: has a non-breaking space":  valid + "subscriptions:\n\u00a0\u00a0a/b: {}\n",
