@@ -34,7 +34,7 @@ func TestBrowserStopsARedriveWithTheKeyboardWhileThePageIsUpdated(t *testing.T) 
 		b.is("the page shows progress", fmt.Sprintf(`document.getElementById("state").textContent !== %q`, before))
 		b.run(chromedp.KeyEvent(key))
 	}
-	b.is("the page says that no process runs", `document.body.innerText.includes("No process of group shipping runs")`)
+	b.is("the page says that no process runs", `document.body.innerText.includes("No process of group shipping is running")`)
 	b.screenshots("job-running")
 	b.run(chromedp.KeyEvent(kb.Tab + kb.Enter)) // skips to the content
 	next(kb.Tab)
