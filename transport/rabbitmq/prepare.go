@@ -25,17 +25,28 @@ func (t *rabbitTransport) Prepare(ctx context.Context, topic string, groups []st
 	for _, group := range groups {
 		queues = append(queues, queue{name: t.settings.queue(topic, group), topic: topic})
 	}
-	staged, err := t.stage(ctx, queues)
-	if err == nil {
-		err = errors.Join(inParallel(queues, func(q queue) error { return t.bind(ctx, q, staged.kind) })...)
-	}
-	if err == nil {
-		err = t.unstage(ctx, staged)
+	err := t.bindTogether(ctx, queues)
+	if answered(err, amqp.InternalError) {
+		// RabbitMQ can close the connection if another replica deletes the staging exchange at the
+		// same moment. Every step is idempotent, so they can be repeated.
+		err = t.bindTogether(ctx, queues)
 	}
 	if err != nil {
 		return fmt.Errorf("rabbitmq: prepare the groups of topic %q: %w", topic, err)
 	}
 	return nil
+}
+
+// bindTogether binds the queues of one topic through a staging exchange.
+func (t *rabbitTransport) bindTogether(ctx context.Context, queues []queue) error {
+	staged, err := t.stage(ctx, queues)
+	if err != nil {
+		return err
+	}
+	if err := errors.Join(inParallel(queues, func(q queue) error { return t.bind(ctx, q, staged.kind) })...); err != nil {
+		return err
+	}
+	return t.unstage(ctx, staged)
 }
 
 // staging is the result of stage.

@@ -13,8 +13,10 @@ func TestFirstAcceptedEventReachesAllGroupsThatStartTogether(t *testing.T) {
 	groups := []string{"search", "billing", "mail"}
 	for name, start := range map[string]func(*Settings, *rabbitTransport) error{
 		"service": func(_ *Settings, tr *rabbitTransport) error { return tr.Prepare(t.Context(), "orders", groups) },
-		"two replicas": func(_ *Settings, tr *rabbitTransport) error {
-			return errors.Join(inParallel([]int{1, 2}, func(int) error { return tr.Prepare(t.Context(), "orders", groups) })...)
+		"two replicas": func(s *Settings, tr *rabbitTransport) error {
+			other := open(t, s)
+			defer other.Close()
+			return errors.Join(inParallel([]*rabbitTransport{tr, other}, func(tr *rabbitTransport) error { return tr.Prepare(t.Context(), "orders", groups) })...)
 		},
 		"seambus create": func(s *Settings, _ *rabbitTransport) error {
 			var needs transport.Needs
