@@ -66,6 +66,8 @@ var withoutRunbook = map[string]string{
 	"High consumer lag":           onlyReads,
 	"Check the status":            onlyReads,
 	"The status is unknown":       onlyReads,
+	"The broker is down":          onlyReads,
+	"A consumer has stopped":      onlyReads,
 	"Find an event":               onlyReads,
 	"Change retention":            onlyReads,
 	"The outbox is not draining":  "it reads, and starts a relay as retryRefusedEvents does",
