@@ -21,6 +21,7 @@ import (
 	"github.com/seambus/seambus/internal/db/dialect"
 	"github.com/seambus/seambus/internal/testkit/await"
 	"github.com/seambus/seambus/internal/testkit/dialecttest"
+	"github.com/seambus/seambus/internal/testkit/testlevel"
 	"github.com/seambus/seambus/saga"
 	"github.com/seambus/seambus/transport"
 )
@@ -256,6 +257,7 @@ func TestProcessesDoNotRedriveEachOthersDeadLettersForever(t *testing.T) {
 }
 
 func TestEachOfManyUnreadableDeadLettersIsDecodedOnce(t *testing.T) {
+	testlevel.Long(t)
 	inRollout(t, func(r *rollout) {
 		const copies = 2500 // more than two pages, half of them with one due time
 		r.leaveBehind("new1", "new1:holds")

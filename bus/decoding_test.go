@@ -16,6 +16,7 @@ import (
 	"github.com/seambus/seambus/bus"
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/internal/testkit/await"
+	"github.com/seambus/seambus/internal/testkit/testlevel"
 )
 
 // lossyEvent has a field that JSON cannot carry.
@@ -100,6 +101,7 @@ func withRegistry(t *testing.T, test func(t *testing.T, f *flow, reg *registry, 
 }
 
 func TestEventsWaitInOrderWhileACodecOrDecoderIsUnavailable(t *testing.T) {
+	testlevel.Long(t)
 	t.Parallel()
 	for name, style := range map[string]func(func(context.Context, placed) error) bus.SubscribeOption{
 		"single": bus.On[placed],
@@ -143,6 +145,7 @@ func TestEventsWaitInOrderWhileACodecOrDecoderIsUnavailable(t *testing.T) {
 }
 
 func TestWatchersWaitTenMinutesForACodecOrDecoder(t *testing.T) {
+	testlevel.Long(t)
 	t.Parallel()
 	withRegistry(t, func(t *testing.T, f *flow, reg *registry, decoder bus.SubscribeOption) {
 		r, b := new(replica), newBus(t, f.tr, bus.WithInbox(f.in))

@@ -332,6 +332,7 @@ func dieAt(t *testing.T, point crash.Point) {
 
 // An idle relay must not slow virtual time down: a day of retries takes a moment of real time.
 func TestDayOfRetriesBesideAnIdleRelay(t *testing.T) {
+	testlevel.Nightly(t)
 	testlevel.Long(t)
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {

@@ -17,6 +17,7 @@ import (
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/inbox"
 	"github.com/seambus/seambus/internal/testkit/await"
+	"github.com/seambus/seambus/internal/testkit/testlevel"
 	"github.com/seambus/seambus/middleware"
 	"github.com/seambus/seambus/transport"
 	"github.com/seambus/seambus/transport/memory"
@@ -366,6 +367,7 @@ func (o *ordeal) tell(t *testing.T) {
 // If the delay is longer than the transport supports, the event waits in the inbox, and later
 // events of its key wait behind it. The wait counts no attempt.
 func TestDelayLongerThanTheTransportAllowsIsParked(t *testing.T) {
+	testlevel.Long(t)
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		db := openDB(t)

@@ -13,6 +13,7 @@ import (
 	"github.com/seambus/seambus/bus"
 	"github.com/seambus/seambus/inbox"
 	"github.com/seambus/seambus/internal/testkit/await"
+	"github.com/seambus/seambus/internal/testkit/testlevel"
 	"github.com/seambus/seambus/transport"
 )
 
@@ -90,6 +91,7 @@ func (k *keeping) wantIDs(when string, want int) {
 }
 
 func TestIDsStayWhileTheBrokerHasTheirEvents(t *testing.T) {
+	testlevel.Long(t)
 	t.Parallel()
 	for name, tc := range map[string]struct {
 		broker keeper

@@ -13,6 +13,7 @@ import (
 	"github.com/seambus/seambus/bus"
 	"github.com/seambus/seambus/bus/bustest"
 	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/internal/testkit/testlevel"
 )
 
 // refusingDecoders fail on an empty payload, each in its own way. nil is the default decoder.
@@ -68,6 +69,7 @@ func handlingCounts(more ...bus.SubscribeOption) func(*bus.Bus, *replica, ...bus
 }
 
 func TestTombstoneHasAnUnknownType(t *testing.T) {
+	testlevel.Long(t)
 	t.Parallel()
 	onAny := func(b *bus.Bus, r *replica, opts ...bus.SubscribeOption) {
 		handlingCounts(bus.OnAny(func(_ context.Context, e *event.Envelope) error {

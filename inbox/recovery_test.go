@@ -18,6 +18,7 @@ import (
 	"github.com/seambus/seambus/internal/events/metadata"
 	"github.com/seambus/seambus/internal/testkit/await"
 	"github.com/seambus/seambus/internal/testkit/dialecttest"
+	"github.com/seambus/seambus/internal/testkit/testlevel"
 )
 
 // These letters do not hold their keys, so a redrive must look for later events. The group has handled
@@ -141,6 +142,7 @@ func TestOrdersAndBackfillsNeedNoStatementForEachEvent(t *testing.T) {
 // While handlers are quick, the statements that lease, read and release keys each serve many keys. When the
 // handlers hang, the keys that have no slot go back to the group.
 func TestReplayLeasesManyKeysOnlyWhileItsHandlersAreQuick(t *testing.T) {
+	testlevel.Long(t)
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		const keys, quick, slots = 1000, 900, 4

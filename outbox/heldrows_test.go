@@ -165,6 +165,7 @@ func TestAStartFetchesNoWaitingRowWithoutAKey(t *testing.T) {
 
 // After an outage each key of a topic has held rows, and new rows of a busy key arrive.
 func TestNoStatementNamesThousandsOfKeys(t *testing.T) {
+	testlevel.Nightly(t)
 	testlevel.Long(t)
 	t.Parallel()
 	eachDatabaseInBubble(t, func(t *testing.T, d dialecttest.Database, db *sql.DB) {

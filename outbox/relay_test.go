@@ -399,6 +399,7 @@ func TestSweepDeletesOldPublishedRowsOnly(t *testing.T) {
 // A row that was published late, or replayed, has a low number but is young. Old rows after it must
 // still be deleted.
 func TestOneYoungRowDoesNotStopTheSweep(t *testing.T) {
+	testlevel.Long(t)
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		db, f := openDB(t), newFake()

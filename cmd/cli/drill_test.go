@@ -14,6 +14,7 @@ import (
 )
 
 func TestDrillAll(t *testing.T) {
+	testlevel.Nightly(t)
 	testlevel.Long(t)
 	t.Parallel()
 	dialecttest.Each(t, func(t *testing.T, d dialecttest.Database) {

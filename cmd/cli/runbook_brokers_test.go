@@ -55,6 +55,7 @@ func busyInRealTime(t *testing.T, broker string) *runbook {
 }
 
 func TestRunbooksForAFirstStartARolloutAndANewGroupOnBrokers(t *testing.T) {
+	testlevel.Nightly(t)
 	onRealBrokers(t, []string{"rabbitmq"}, func(t *testing.T, broker string) {
 		r := inRealTime(t, broker)
 		r.firstStart()

@@ -13,9 +13,11 @@ import (
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/internal/db/dialect"
 	"github.com/seambus/seambus/internal/testkit/dialecttest"
+	"github.com/seambus/seambus/internal/testkit/testlevel"
 )
 
 func TestCommandsWorkOnWatermillsPubSubs(t *testing.T) {
+	testlevel.Nightly(t)
 	t.Setenv("AWS_ACCESS_KEY_ID", "test")
 	t.Setenv("AWS_SECRET_ACCESS_KEY", "test")
 	t.Setenv("AWS_EC2_METADATA_DISABLED", "true")

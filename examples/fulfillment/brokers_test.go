@@ -66,6 +66,7 @@ func sameReport(t *testing.T, args ...string) (want report.Report) {
 }
 
 func TestReportIsTheSameOnEveryBroker(t *testing.T) {
+	testlevel.Nightly(t)
 	t.Parallel()
 	r := sameReport(t, "--input", writeInput(t,
 		`{"eventId":"a1","orderId":1,"status":"preparing","version":1}`,

@@ -15,11 +15,13 @@ import (
 	"github.com/seambus/seambus/bus/bustest"
 	"github.com/seambus/seambus/inbox"
 	"github.com/seambus/seambus/internal/testkit/await"
+	"github.com/seambus/seambus/internal/testkit/testlevel"
 )
 
 // The test begins on 1 October 2000. Berlin's clocks show 02:30 twice on the 29th. Each day begins at
 // noon with a deployment, and its effects are checked at the next noon.
 func TestEachJobHasItsEffectsFor45Days(t *testing.T) {
+	testlevel.Nightly(t)
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		sleepUntil(october(1, 12, 0))

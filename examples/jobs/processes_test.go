@@ -21,6 +21,7 @@ import (
 	"github.com/seambus/seambus/internal/db/dialect"
 	"github.com/seambus/seambus/internal/testkit/await"
 	"github.com/seambus/seambus/internal/testkit/dialecttest"
+	"github.com/seambus/seambus/internal/testkit/testlevel"
 	"github.com/seambus/seambus/transport/sqllog"
 )
 
@@ -34,6 +35,7 @@ func TestMain(m *testing.M) {
 }
 
 func TestThreeReplicasOfEachRoleShareOneFileOnPostgreSQL(t *testing.T) {
+	testlevel.Nightly(t)
 	t.Parallel()
 	d := dialecttest.Postgres(t)
 	env := []string{"SEAMBUS_DATABASES_MAIN_URL=" + d.DSN, "SEAMBUS_DATABASES_MAIN_MAX_OPEN=10"}

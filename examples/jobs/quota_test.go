@@ -13,6 +13,7 @@ import (
 	"github.com/seambus/seambus/bus"
 	"github.com/seambus/seambus/bus/bustest"
 	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/internal/testkit/testlevel"
 )
 
 // provider accepts ten calls in each 15 minutes.
@@ -51,6 +52,7 @@ func sendMails(k *bustest.Kit, errorOf func(*http.Response) error) {
 }
 
 func TestQuotaOf15MinutesMakesNoDeadLetter(t *testing.T) {
+	testlevel.Nightly(t)
 	inVirtualTime(t, func(_ *testing.T, k *bustest.Kit) {
 		sendMails(k, ErrorOf)
 		k.DeadLettered().Want(0)

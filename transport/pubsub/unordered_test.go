@@ -186,6 +186,7 @@ UPDATE seambus_parked SET state = 'held', waiting = NULL WHERE event_id = '0.3'`
 
 // These are the figures of docs/reference/guarantees.md.
 func TestCallsInAnHourOfOutageWithoutOrder(t *testing.T) {
+	testlevel.Nightly(t)
 	testlevel.Long(t)
 	for events, limit := range map[int]int{1: 300, 4: 4 * 300, 5: 1000, 30: 1000} {
 		t.Run(fmt.Sprint(events), func(t *testing.T) {

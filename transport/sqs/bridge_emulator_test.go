@@ -69,6 +69,7 @@ func onServer(t *testing.T, cfg aws.Config, opts ...sqs.Option) *sqs.Transport {
 
 // One bridge is ended by kill -9 before it has moved all messages. Two others move the rest.
 func TestBridgeOnEmulators(t *testing.T) {
+	testlevel.Nightly(t)
 	onEmulators(t, func(t *testing.T, name string, cfg aws.Config) {
 		orders, each := testlevel.Size(6, 6, 12), 8
 		client := awssqs.NewFromConfig(cfg)

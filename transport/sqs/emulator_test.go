@@ -123,6 +123,7 @@ func rawQueue(t *testing.T, client *awssqs.Client, name string) *string {
 }
 
 func TestConformanceOnEmulatorsBehindSNS(t *testing.T) {
+	testlevel.Nightly(t)
 	onEmulators(t, func(t *testing.T, name string, cfg aws.Config) {
 		h := emulated()
 		if name == ministack {

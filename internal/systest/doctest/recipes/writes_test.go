@@ -16,6 +16,7 @@ import (
 	"github.com/seambus/seambus/internal/systest/doctest/recipes/queries"
 	"github.com/seambus/seambus/internal/testkit/dialecttest"
 	"github.com/seambus/seambus/internal/testkit/doctest"
+	"github.com/seambus/seambus/internal/testkit/testlevel"
 	"github.com/seambus/seambus/outbox"
 	"github.com/seambus/seambus/outbox/pgxoutbox"
 )
@@ -47,6 +48,7 @@ func (s BusyShop) Place(ctx context.Context, e OrderPlaced) error {
 }
 
 func TestQueuedStatementsTakeEffectOnceAfterEveryCrash(t *testing.T) {
+	testlevel.Nightly(t)
 	t.Parallel()
 	d := dialecttest.Postgres(t)
 	bustest.EveryCrash(t, func(t *testing.T, k *bustest.Kit) {
