@@ -14,6 +14,7 @@ import (
 	"github.com/seambus/seambus/internal/db/dialect"
 	"github.com/seambus/seambus/internal/private"
 	"github.com/seambus/seambus/internal/store/inboxstore"
+	"github.com/seambus/seambus/internal/store/sagastore"
 	"github.com/seambus/seambus/internal/swap"
 	"github.com/seambus/seambus/saga/internal/backlog"
 )
@@ -88,11 +89,13 @@ type watching struct {
 	waiter func() *waiter
 }
 
-// Watch notices outages of the broker, and measures the progress of this process, until ctx ends.
+// Watch notices outages of the broker, measures the progress of this process, and releases blocked
+// events, until ctx is canceled.
 func (w watching) Watch(ctx context.Context) {
 	var measuring sync.WaitGroup
 	defer measuring.Wait()
 	measuring.Go(func() { w.waiter().backlog.Measure(ctx) })
+	measuring.Go(func() { w.waiter().watchBlocks(ctx, w.waits) })
 	w.waiter().backlog.Watch(ctx)
 }
 
@@ -123,6 +126,7 @@ func (r *runner[S]) newWaiter(d dialect.Dialect) *waiter {
 	return &waiter{
 		saga: r.Name, limit: cfg.Limit, began: sync.OnceValue(time.Now),
 		backlog: backlog.New(cfg), inbox: parts.Inbox, log: r.log,
+		deadlines: sagastore.NewDeadlineReader(parts.Inbox.DB(), d, r.Name), checks: make(chan struct{}, 1),
 	}
 }
 

@@ -1,6 +1,7 @@
 package saga
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -15,6 +16,8 @@ import (
 	"github.com/seambus/seambus/inbox"
 	"github.com/seambus/seambus/internal/consume"
 	"github.com/seambus/seambus/internal/flow/clock"
+	"github.com/seambus/seambus/internal/store/inboxstore"
+	"github.com/seambus/seambus/internal/store/sagastore"
 	"github.com/seambus/seambus/saga/internal/backlog"
 )
 
@@ -39,12 +42,16 @@ type waiter struct {
 	backlog *backlog.Reader
 	inbox   *inbox.Inbox
 	log     *slog.Logger
+
+	deadlines *sagastore.DeadlineReader
+	checks    chan struct{} // requests a check of the blocked events
 }
 
 // deadline names a deadline of an instance.
 type deadline struct {
 	id, name string
 	at       time.Time
+	token    string // empty if the deadline is not committed yet
 }
 
 // clearance says which deadlines one delivery may run.
@@ -85,6 +92,9 @@ func (w *waiter) deliver(msg *message.Message, topic string, next message.Handle
 		return err
 	}
 	c := &clearance{parked: consume.Of(msg).Parked.Sequence}
+	if c.parked != 0 && shown.hasBlocked() { // the event may be a redriven dead letter
+		defer w.requestCheck()
+	}
 	ctx := msg.Context()
 	defer msg.SetContext(ctx)
 	var patience time.Duration
@@ -108,16 +118,23 @@ func (w *waiter) deliver(msg *message.Message, topic string, next message.Handle
 			return consume.Uncounted(err)
 		}
 		if reason != "" {
-			d := *c.refused
-			if problem := c.view.Problem(d.id, d.at, c.parked); problem != "" {
-				shown.add(d, w.why(c, problem))
-			}
-			if c.view.Held(d.id, d.at, c.parked) {
-				consume.Of(msg).BlockedAt = c.view.Began
-			}
-			return w.postpone(msg, w.why(c, reason))
+			return w.delay(msg, c, reason, shown)
 		}
 	}
+}
+
+// delay ends the delivery of an event whose deadline cannot run yet.
+func (w *waiter) delay(msg *message.Message, c *clearance, reason string, shown *waits) error {
+	d := *c.refused
+	// An event from the broker is parked first, and blocked when the inbox delivers it.
+	if deadLetter, blocked := c.view.DeadLetter(d.id, d.at, c.parked); blocked && c.view.Queued(c.parked).Sequence != 0 {
+		shown.remove(d.id)
+		return consume.Uncounted(errors.Join(blockedError(d.name, d.at, deadLetter), cmp.Or(w.block(msg, c, deadLetter), consume.ErrPostponed)))
+	}
+	if problem := c.view.Problem(d.id, d.at, c.parked); problem != "" {
+		shown.add(d, w.why(c, problem))
+	}
+	return w.postpone(msg, w.why(c, reason))
 }
 
 func (w *waiter) why(c *clearance, reason string) error {
@@ -183,6 +200,8 @@ func (w *waiter) postpone(msg *message.Message, why error) error {
 type waits struct {
 	mu  sync.Mutex
 	all map[string]wait // by the instance's id
+	// blocked is the earliest deadline that waits for a dead letter, or zero.
+	blocked wait
 }
 
 type wait struct {
@@ -208,6 +227,21 @@ func (ws *waits) remove(id string) {
 	delete(ws.all, id)
 }
 
+// setBlocked replaces the earliest blocked deadline. b is nil if there is none.
+func (ws *waits) setBlocked(b *inboxstore.Block) {
+	ws.mu.Lock()
+	defer ws.mu.Unlock()
+	if ws.blocked = (wait{}); b != nil {
+		ws.blocked = wait{at: b.At, err: blockedError(b.Deadline, b.At, b.DeadLetter)}
+	}
+}
+
+func (ws *waits) hasBlocked() bool {
+	ws.mu.Lock()
+	defer ws.mu.Unlock()
+	return ws.blocked.err != nil
+}
+
 func (ws *waits) forgetOld() {
 	maps.DeleteFunc(ws.all, func(_ string, w wait) bool { return time.Since(w.seen) > forgetAfter })
 }
@@ -217,7 +251,7 @@ func (ws *waits) CheckHealth(context.Context) error {
 	ws.mu.Lock()
 	defer ws.mu.Unlock()
 	ws.forgetOld()
-	var first wait
+	first := ws.blocked
 	for _, w := range ws.all {
 		if first.err == nil || w.at.Before(first.at) {
 			first = w

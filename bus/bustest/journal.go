@@ -188,7 +188,6 @@ func (k *Kit) watchAttempt(next message.HandlerFunc) message.HandlerFunc {
 		outer := msg.Context()
 		out, err := next(msg)
 		msg.SetContext(outer)
-		k.replays.attempted(msg)
 		k.seen.attempted(msg, err)
 		k.moved()
 		return out, err

@@ -9,7 +9,6 @@ import (
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
-	"time"
 
 	"github.com/jackc/pgx/v5/pgxpool"
 
@@ -86,7 +85,6 @@ func New(tb testing.TB, opts ...Option) *Kit {
 	k := &Kit{
 		tb: tb, cfg: configure(opts), bubble: inBubble(), changed: make(chan struct{}, 1),
 		processes: processes{lives: make(map[*life]struct{}), calls: make(map[chan struct{}]struct{})},
-		replays:   replays{blocked: make(map[place]time.Time)},
 		seen:      newJournal(), faults: faults{delayed: make(map[place]bool)},
 	}
 	if k.cfg.server != nil {

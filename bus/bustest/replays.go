@@ -5,12 +5,8 @@ import (
 	"fmt"
 	"slices"
 	"sync"
-	"time"
-
-	"github.com/ThreeDotsLabs/watermill/message"
 
 	"github.com/seambus/seambus/internal/consume"
-	"github.com/seambus/seambus/transport"
 )
 
 // An event that fails for a few seconds moves from the transport into the inbox, and later events of its
@@ -20,9 +16,6 @@ import (
 type replays struct {
 	mu   sync.Mutex
 	list []*subscriber // is replaced, not changed
-
-	blocked map[place]time.Time // when a saga has last found that the event waits for other parked events
-	movedAt time.Time           // the end of the latest attempt of a parked event that was not blocked
 }
 
 // WatchReplay implements [consume.ReplayWatcher]. It replaces the replays of this subscription that have
@@ -53,39 +46,14 @@ func (r *replays) all() []*subscriber {
 	return r.list
 }
 
-// attempted notes whether a saga has postponed msg.
-func (r *replays) attempted(msg *message.Message) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	state := consume.Of(msg)
-	if d, ok := transport.FromContext(msg.Context()); ok && !state.BlockedAt.IsZero() {
-		r.blocked[place{topic: d.Topic, group: d.Group, key: d.Key, id: msg.UUID}] = state.BlockedAt
-	} else if state.Parked.Sequence != 0 {
-		r.movedAt = time.Now()
-	}
-}
-
-// countBlocked counts the events of s that were still blocked after since, and after the latest attempt
-// that could have freed them. If no other parked event continues, they wait for an operator.
-func (r *replays) countBlocked(s *subscriber, since time.Time) (n int) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	for p, at := range r.blocked {
-		if p.topic == s.topic && p.group == s.group && at.After(since) && at.After(r.movedAt) {
-			n++
-		}
-	}
-	return n
-}
-
 // left describes the parked events that continue without an operator. It returns an empty string if
-// there are none. An operator may have acted until since.
-func (r *replays) left(ctx context.Context, since time.Time) string {
+// there are none.
+func (r *replays) left(ctx context.Context) string {
 	for _, s := range r.all() {
 		switch n, err := s.replay.Pending(ctx, s.topic); {
 		case err != nil && !s.closed(): // a process that has ended may have closed its database
 			return fmt.Sprintf("inbox of group %s: %v", s.group, err)
-		case n > r.countBlocked(s, since):
+		case n > 0:
 			return fmt.Sprintf("%d keys in the inbox of group %s are being handled or waiting for a retry", n, s.group)
 		}
 	}

@@ -26,8 +26,7 @@ const (
 // this takes as much virtual time as the retries need.
 //
 // Settle ignores rows that the broker has permanently rejected, and events scheduled for later (see
-// [Kit.Advance]). It also ignores saga events and deadlines that are blocked by a dead letter,
-// although it waits up to 30 seconds for their next attempt.
+// [Kit.Advance]). It also ignores saga events and deadlines that are blocked by a dead letter.
 //
 // After the [WithPatience] timeout, Settle fails the test and reports the remaining work. It fails
 // immediately if a process has exited unexpectedly, or if no running process could finish the work.
@@ -81,7 +80,7 @@ func (k *Kit) left(deadline time.Time) string {
 	}
 	ctx, cancel := checkUntil(deadline)
 	defer cancel()
-	inInbox := k.replays.left(ctx, deadline.Add(-k.cfg.patience)) // before the outboxes, because a handler may record events
+	inInbox := k.replays.left(ctx) // before the outboxes, because a handler may record events
 	if inInbox != "" && time.Now().Before(deadline) {
 		return inInbox // the outboxes are slow to ask, and only the last check needs to name them
 	}

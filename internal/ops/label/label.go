@@ -27,6 +27,7 @@ var (
 		"ahead":       "schedule suspended",
 		"unchecked":   "not fully checked",
 		"retrying":    "events waiting in the inbox",
+		"blocked":     "saga deadlines blocked",
 		"unreachable": "cannot be checked",
 		"unverified":  "losses unknown",
 		"divided":     "shares its events with another service",

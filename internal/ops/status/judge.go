@@ -263,7 +263,7 @@ func (g *Group) judgeFlow(in *inbox.Activity, progress, now time.Time) {
 			"handler call. Add its service's config file. If the service has no inbox, list the group under subscriptions.")
 	case g.waited > groupLimit:
 		g.note(Critical, "stalled", "Events have waited for more than 3 minutes, and no progress was seen. Check the service's /readyz and logs."+orLost)
-	case in.Oldest > groupLimit && in.Dead == 0:
+	case in.Oldest > groupLimit && in.Dead == 0 && g.Parked.Blocked == 0:
 		g.note(Warning, "retrying", "Events have waited in the inbox for more than 3 minutes for a retry, a delay or a backfill.")
 	case g.repaired > groupLimit && in.Dead == 0:
 		g.note(Warning, "retrying", "Events stored by a repair were published more than 3 minutes ago, and have not been handled yet. See seambus waiting list.")
@@ -287,6 +287,9 @@ func (g *Group) addInbox(in *inbox.Activity) {
 	}
 	if in.Dead > 0 {
 		g.note(Critical, "dead", deadText(in, g.Parked))
+	}
+	if g.Parked.Blocked > 0 {
+		g.note(Warning, "blocked", blockedText(&g.Parked))
 	}
 	if in.Stale > 0 {
 		g.note(Warning, "stale", "The group has stale events that were not handled. Redrive or discard them.")

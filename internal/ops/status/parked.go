@@ -3,6 +3,7 @@ package status
 import (
 	"context"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/seambus/seambus/inbox"
@@ -30,6 +31,10 @@ type ParkedFacts struct {
 	Example Example
 	// Behind is the number of events that wait behind the dead letters.
 	Behind int
+	// Blocked is the number of a saga's events that wait for dead letters with other keys or topics.
+	// FirstBlock is that of the earliest deadline among them.
+	Blocked    int
+	FirstBlock inboxstore.Block
 }
 
 // readParked reads more only about subscriptions that have dead letters, or seem to stand still.
@@ -50,6 +55,9 @@ func (f *Facts) readParked(ctx context.Context, in *inbox.Inbox) error {
 		if err == nil && a.Dead > 0 {
 			p.Behind, err = inspector.BehindLetters(ctx, sub, inboxstore.MaxCause)
 		}
+		if err == nil && a.Waiting > 0 && f.hasDeadLetters(a.Group) {
+			err = p.readBlocked(ctx, inspector, sub)
+		}
 		seemsStuck := a.Oldest > groupLimit && time.Since(a.LastHandled) > groupLimit && a.Pause == nil
 		if err == nil && seemsStuck {
 			err = p.readStuck(ctx, inspector, sub, a.LastHandled.IsZero())
@@ -61,6 +69,33 @@ func (f *Facts) readParked(ctx context.Context, in *inbox.Inbox) error {
 		f.Parked[transport.Subscription{Topic: a.Topic, Group: a.Group}] = p
 	}
 	return nil
+}
+
+// hasDeadLetters reports whether a group has dead letters on any topic.
+func (f *Facts) hasDeadLetters(group string) bool {
+	return slices.ContainsFunc(f.Inbox, func(a inbox.Activity) bool { return a.Group == group && a.Dead > 0 })
+}
+
+func (p *ParkedFacts) readBlocked(ctx context.Context, in *inboxstore.Inspector, sub inboxstore.Subscription) error {
+	all, err := in.Blocked(ctx, sub.Group, inboxstore.MaxCause)
+	for i := range all {
+		if e := &all[i]; e.Topic == sub.Topic {
+			if p.Blocked++; p.Blocked == 1 || e.At.Before(p.FirstBlock.At) {
+				p.FirstBlock = e.Block
+			}
+		}
+	}
+	return err
+}
+
+// blockedText describes the events of a saga that wait for dead letters.
+func blockedText(p *ParkedFacts) string {
+	count, b := fmt.Sprintf("%d saga deadlines or later events of their instances are", p.Blocked), &p.FirstBlock
+	if p.Blocked == 1 {
+		count = "1 saga deadline or later event of its instance is"
+	}
+	return fmt.Sprintf("%s blocked. Deadline %q of instance %q waits for dead letter %s of topic %s. Redrive or discard the dead letters; "+
+		"seambus waiting list shows which one blocks each event.", count, b.Deadline, b.Instance, b.DeadLetter.ID, b.DeadLetter.Topic)
 }
 
 // readStuck sets Stuck and ForBackfill. If hidden is true, the ids of other groups may hide progress.

@@ -497,10 +497,14 @@ func (s *Lanes) lockLease(ctx context.Context, tx *sql.Tx, l Lease) (bool, error
 	return s.change(ctx, tx, `UPDATE seambus_held SET touched = touched + 1 WHERE `+ofLease, l.Group, l.Topic, l.Key, l.token)
 }
 
-// CountPending counts the lanes of a subscription whose replay is planned or runs.
+// CountPending counts the lanes of a subscription whose replay is planned or runs. It leaves out
+// those that wait for a dead letter in another lane.
 func (s *Lanes) CountPending(ctx context.Context, group, topic string) (n int, err error) {
-	err = s.Row(ctx, s.db, `SELECT count(*)`+inReplay+` AND partition_key <> ''`, group, topic).Scan(&n)
-	return n, err
+	if err = s.Row(ctx, s.db, `SELECT count(*)`+inReplay+` AND partition_key <> ''`, group, topic).Scan(&n); err != nil || n == 0 {
+		return n, err
+	}
+	blocked, err := s.countBlocked(ctx, group, topic)
+	return max(n-blocked, 0), err
 }
 
 // A key does not count as held while it only waits for ordinary retries: it was parked less than

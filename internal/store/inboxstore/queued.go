@@ -32,9 +32,12 @@ type Queued struct {
 	Dead, Redriven bool
 	// Tried is the time since the first counted attempt, or zero.
 	Tried time.Duration
+	// Block is nil unless the event waits for a dead letter in another lane.
+	Block *Block
 }
 
-const queuedColumns = `p.seq, p.topic, p.partition_key, p.event_id, p.state, p.revision, p.parked_at, p.first_attempt, ` + dialect.NowMicros
+const queuedColumns = `p.seq, p.topic, p.partition_key, p.event_id, p.state, p.revision, p.parked_at, p.first_attempt,
+  CASE WHEN p.` + hasBlock + ` THEN p.waiting END, ` + dialect.NowMicros
 
 // Queued returns the events of a group that are held, wait for their replay, or hold a key as dead letters, in
 // their order. It finds the letters through their lanes, because a group may have many that hold nothing. One
@@ -45,9 +48,10 @@ func (s *QueueReader) Queued(ctx context.Context, group string) ([]Queued, error
 		var revision int
 		var parked, now int64
 		var first sql.NullInt64
-		err = rows.Scan(&q.Sequence, &q.Topic, &q.Lane, &q.ID, &state, &revision, &parked, &first, &now)
+		var waiting sql.NullString
+		err = rows.Scan(&q.Sequence, &q.Topic, &q.Lane, &q.ID, &state, &revision, &parked, &first, &waiting, &now)
 		q.Waited, q.Tried = time.Duration(now-parked)*time.Microsecond, time.Duration(now-cmp.Or(first.Int64, now))*time.Microsecond
-		q.Dead, q.Redriven = state == StateDead, revision > 0
+		q.Dead, q.Redriven, q.Block = state == StateDead, revision > 0, decodeBlock(waiting, revision)
 		return q, err
 	}, `SELECT `+queuedColumns+` FROM seambus_parked p {index seambus_parked_groups} WHERE grp = $1 AND `+Replay.allowed()+`
 UNION ALL SELECT `+queuedColumns+` FROM seambus_held h {sqlite CROSS JOIN}{postgres JOIN}{mysql STRAIGHT_JOIN} seambus_parked p {index seambus_parked_key}

@@ -10,6 +10,7 @@
 //	instance.go  a row and its statuses
 //	sealed.go    the stored form of an encrypted state
 //	writer.go    the [Writer] of package saga; it locks and saves an instance in a handler's transaction
+//	tokens.go    reads which deadlines are set, to find outdated blocks
 //	store.go     the [Store] of operators and of the inbox's sweep; it lists and deletes instances
 //	running.go   lists the open instances in pages, for the console
 //	letters.go   counts the dead letters of instances in the inbox's seambus_parked, for the console

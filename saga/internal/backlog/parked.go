@@ -74,7 +74,9 @@ func (r *Reader) readParked(ctx context.Context, v *View) error {
 			v.anyInstance = append(v.anyInstance, p)
 		}
 		id := cmp.Or(e.instance, q.Lane)
-		p.held = r.outlastsLimit(heads[l])
+		head := heads[l]
+		p.deadLetter = v.deadLetterOf(&head)
+		p.held = p.deadLetter.Sequence != 0 || r.outlastsLimit(head)
 		v.byInstance[id] = append(v.byInstance[id], p)
 	}
 	return nil
@@ -84,7 +86,7 @@ func (r *Reader) readParked(ctx context.Context, v *View) error {
 // waited. It does unless this event has failed for longer than the limit. A redriven event gets all its
 // attempts again.
 func (r *Reader) outlastsLimit(head inboxstore.Queued) bool {
-	return head.Dead || head.Redriven || head.Tried < r.cfg.Limit
+	return head.Redriven || head.Tried < r.cfg.Limit
 }
 
 // decodeNew makes r.parked describe the queued events. It reads each payload only once.

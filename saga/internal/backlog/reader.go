@@ -18,6 +18,7 @@
 //	members.go   how the members share it in the inbox
 //	outage.go    after an outage of the broker, waits for the relays of other services
 //	parked.go    the inbox's parked events, whose instances are known
+//	blocked.go   the dead letters for which deadlines wait
 package backlog
 
 import (
@@ -103,6 +104,10 @@ type View struct {
 	queued      map[int64]inboxstore.Queued
 }
 
+func newView() *View {
+	return &View{Began: time.Now(), byInstance: make(map[string][]pending), queued: make(map[int64]inboxstore.Queued)}
+}
+
 // pending stands for unfinished events. The zero time is before all deadlines.
 type pending struct {
 	since  time.Time
@@ -110,6 +115,8 @@ type pending struct {
 	usual  time.Duration // how long a deadline may wait for them although nothing is wrong
 	lane   lane          // only of a parked event
 	held   bool          // the limit of a deadline's wait does not apply
+
+	deadLetter inboxstore.DeadLetterRef // blocks the lane; zero if none does
 }
 
 // Blocks says why a deadline of an instance must wait, or returns an empty string. own is the number of
@@ -129,16 +136,21 @@ func (v *View) Problem(id string, deadline time.Time, own int64) string {
 }
 
 func (v *View) reason(id string, deadline time.Time, own int64, counts func(pending) bool) string {
+	return v.find(id, deadline, own, counts).reason
+}
+
+// find returns the first entry that counts and delays the deadline, or zero.
+func (v *View) find(id string, deadline time.Time, own int64, counts func(pending) bool) pending {
 	q, parked := v.queued[own]
 	for _, list := range [][]pending{v.anyInstance, v.byInstance[id]} {
 		for _, p := range list {
 			behindOwn := parked && p.lane == lane{q.Topic, q.Lane}
 			if !p.since.After(deadline) && !behindOwn && counts(p) {
-				return p.reason
+				return p
 			}
 		}
 	}
-	return ""
+	return pending{}
 }
 
 // Waited returns for how long the event with this number was parked, or zero.
@@ -183,7 +195,7 @@ func (r *Reader) Read(ctx context.Context, notBefore time.Time) (*View, error) {
 }
 
 func (r *Reader) read(ctx context.Context) *View {
-	v := &View{Began: time.Now(), byInstance: make(map[string][]pending), queued: make(map[int64]inboxstore.Queued)}
+	v := newView()
 	for _, name := range r.cfg.Topics {
 		first := len(v.anyInstance)
 		for _, box := range r.cfg.Outboxes {
