@@ -18,7 +18,7 @@ import (
 // &in.Operator to a tool that needs nothing else. Only [New] creates a usable Operator; do not copy
 // it.
 //
-//   - Find dead letters: [Operator.Parked], [Operator.Causes], [Operator.Select].
+//   - Find dead letters: [Operator.Parked], [Operator.Causes], [Operator.Select], [Operator.SelectBlocked].
 //   - Resolve them: [Operator.Redrive], [Operator.Discard].
 //   - End the wait for a retry: [Operator.TryNow], [Operator.GiveUp].
 //   - Stop a subscription: [Operator.Pause], [Operator.Resume].

@@ -64,7 +64,7 @@ func (f *letterFlags) checkSelection(c *cobra.Command) error {
 	if c.Flags().Changed("seq") {
 		f.filter = f.filter.Only(f.sequences...)
 	}
-	return errors.Join(errs...)
+	return errors.Join(append(errs, f.checkBlocked(c))...)
 }
 
 // erasesAllStates reports whether the order takes more than the events of one state, so that no selection describes it.
@@ -83,10 +83,15 @@ func (f *letterFlags) selection(c *cobra.Command, in *inbox.Inbox) (inbox.Select
 	filter := f.filter
 	filter.State, filter.Limit = f.state(), f.first
 	found, err := in.Select(c.Context(), filter, f.seal)
+	return found, explainChanged(err)
+}
+
+// explainChanged adds the remedy to [inbox.ErrChanged].
+func explainChanged(err error) error {
 	if errors.Is(err, inbox.ErrChanged) {
-		err = fmt.Errorf("nothing was done: %w; rerun the command with --dry-run instead of --confirm", err)
+		return fmt.Errorf("nothing was done: %w; rerun the command with --dry-run instead of --confirm", err)
 	}
-	return found, err
+	return err
 }
 
 func (f *letterFlags) export(c *cobra.Command, _ []string) error {
@@ -110,12 +115,17 @@ type preview struct {
 	First  []letter      `json:"first"`
 	Behind int           `json:"behind"` // events that wait for the letters
 	Seal   string        `json:"seal"`
+
+	// Blocked is how many of the events in Behind are discarded too, and FirstBlocked lists the first ones.
+	Blocked      int      `json:"blocked,omitempty"`
+	FirstBlocked []letter `json:"first_blocked,omitempty"`
 }
 
 // These limit the lines of a preview.
 const (
 	previewedLetters = 5
 	previewedErrors  = 10
+	previewedBlocked = 50
 )
 
 // preview limits the order to the letters of --first and --confirm. With --dry-run it describes the letters;
@@ -126,9 +136,13 @@ func (f *letterFlags) preview(c *cobra.Command, in *inbox.Inbox) (p *preview, _ 
 		return p, nil
 	}
 	found, err := f.selection(c, in)
+	if err != nil {
+		return nil, err
+	}
 	if limited {
 		f.order.Filter = found.Filter
 	}
+	blocked, err := f.selectBlocked(c, in, found.Sequences)
 	if err != nil || !f.order.DryRun || len(found.Sequences) == 0 {
 		return nil, err
 	}
@@ -136,6 +150,14 @@ func (f *letterFlags) preview(c *cobra.Command, in *inbox.Inbox) (p *preview, _ 
 	found.Filter.Limit = previewedLetters
 	if p.First, err = lettersOf(c.Context(), in, found.Filter); err != nil {
 		return nil, err
+	}
+	if f.blocked.included {
+		p.Blocked, p.Seal = len(blocked.Sequences), p.Seal+sealSeparator+blocked.Seal
+	}
+	if blocked.Filter.Limit = previewedBlocked; p.Blocked > 0 {
+		if p.FirstBlocked, err = lettersOf(c.Context(), in, blocked.Filter); err != nil {
+			return nil, err
+		}
 	}
 	_, p.Behind, err = in.Behind(c.Context(), found.Sequences...)
 	return p, err
@@ -157,10 +179,10 @@ func (p *preview) print(c *cobra.Command) error {
 	if rest > 0 {
 		c.Printf("%d with other errors\n", rest)
 	}
-	if p.Behind > 0 {
-		c.Printf("blocked events that will be released: %d\n", p.Behind)
+	if released := p.Behind - p.Blocked; released > 0 {
+		c.Printf("blocked events that will be released: %d\n", released)
 	}
-	err := printTable(c.OutOrStdout(), p.First)
+	err := printTable(c.OutOrStdout(), slices.Concat(p.First, p.FirstBlocked))
 	c.Printf("to confirm exactly these, replace --dry-run with --confirm %s\n", p.Seal)
 	return err
 }

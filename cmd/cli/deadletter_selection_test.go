@@ -81,5 +81,25 @@ func TestCommandsTakeTheSelectedLetters(t *testing.T) {
 		run(exitUsage, "redrive --by ada --why test --stale --first 1", "version order")
 		run(0, "discard --by ada --why test --first 1", "done: 1")
 		run(exitUsage, "list --state gone", "want one of dead")
+
+		const held = `SELECT count(*) FROM seambus_parked WHERE state = 'held'`
+		i.await(0, held)
+		i.broken.Store(true)
+		for n := range uint64(4) {
+			i.publish(shipped{"6", n + 1})
+		}
+		i.await(3, held)
+		blocked := list("--state held", "6-2+0 6-3+0 6-4+0")
+		i.broken.Store(false)
+		const plain = "discard --by ada --why test --key 6 "
+		both := fmt.Sprintf("%s--with-blocked --blocked-seq %d,%d ", plain, blocked[0].Sequence, blocked[1].Sequence)
+		token := regexp.MustCompile(`--confirm \S+`).FindString(run(0, both+"--dry-run", "would discard: 2 blocked events", "will be released: 1", "6-3"))
+		run(exitUsage, both, "requires a preview")
+		run(exitUsage, plain+token, "another preview")
+		run(exitUsage, plain+"--blocked-type x", "requires --with-blocked")
+		run(1, plain+"--with-blocked --blocked-type x "+token, "nothing was done")
+		run(0, both+token, "done: 1", "done: 2 blocked events")
+		i.await(0, held)
+		list("--state discarded --key 6", "6-1+0 6-2+0 6-3+0")
 	})
 }

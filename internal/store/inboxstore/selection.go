@@ -88,7 +88,22 @@ func (s *Lists) Behind(ctx context.Context, letters []int64, fn func(letter int6
 		}
 		fn(letter, l, waiting)
 		return nil
-	}, `SELECT p.seq, p.grp, p.topic, p.partition_key, count(*) FROM seambus_parked p {sqlite CROSS} JOIN seambus_parked w {index seambus_parked_key}
+	}, `SELECT p.seq, p.grp, p.topic, p.partition_key, count(*)`+blockedEvents+` GROUP BY p.seq, p.grp, p.topic, p.partition_key`, dialect.List(letters))
+}
+
+// blockedEvents joins the dead letters p with the events w that they block.
+const blockedEvents = ` FROM seambus_parked p {sqlite CROSS} JOIN seambus_parked w {index seambus_parked_key}
   ON w.partition_key = p.partition_key AND w.grp = p.grp AND w.topic = p.topic AND w.seq > p.seq
-WHERE p.seq {in $1} AND p.holds = 1 AND w.state IN `+waitingStates+` GROUP BY p.seq, p.grp, p.topic, p.partition_key`, dialect.List(letters))
+WHERE p.seq {in $1} AND p.holds = 1 AND w.state IN ` + waitingStates
+
+// Blocked calls fn with the sequence numbers of each of these dead letters and each event that it blocks.
+func (s *Lists) Blocked(ctx context.Context, deadLetters []int64, fn func(deadLetter, blocked int64)) error {
+	return s.slow.Rows(ctx, s.db, func(rows *sql.Rows) error {
+		var deadLetter, blocked int64
+		if err := rows.Scan(&deadLetter, &blocked); err != nil {
+			return err
+		}
+		fn(deadLetter, blocked)
+		return nil
+	}, `SELECT p.seq, w.seq`+blockedEvents, dialect.List(deadLetters))
 }

@@ -52,6 +52,7 @@ const (
 	Redrive
 	Discard // the event then counts as handled, so a late duplicate cannot override the operator
 	DiscardStale
+	DiscardBlocked // an operator discards an event together with the dead letter that blocks it
 	Erase
 	Forget
 	EraseUnhandled // in the other states, [Eraser.EraseEvent] loses no work
@@ -83,6 +84,7 @@ var changes = map[Change]struct {
 	Erase:        {[]State{StateDiscarded}, StateDiscarded},
 	Forget:       {[]State{StateHandled, StateDiscarded}, StateNew},
 
+	DiscardBlocked: {[]State{StateHeld, StateReady, StateApplying}, StateDiscarded},
 	EraseUnhandled: {[]State{StateNew, StateHeld, StateReady, StateApplying, StateDead}, StateDiscarded},
 }
 
@@ -122,6 +124,8 @@ type Record struct {
 	Lane     string
 	// HasID is true if the event's id is stored.
 	HasID bool
+	// Holds is true for a dead letter that blocks its lane. Only [ParkedEvents.Records] sets it.
+	Holds bool
 }
 
 // Change locks the event of p for c, and calls write with the event's record. write must ask the
@@ -207,7 +211,7 @@ func (s *ParkedEvents) Records(ctx context.Context, tx *sql.Tx, listed []*Parked
 		var r Record
 		var in Lane
 		var source, id string
-		if err := rows.Scan(&r.Sequence, &r.State, &in.Group, &in.Topic, &in.Key, &source, &id); err != nil {
+		if err := rows.Scan(&r.Sequence, &r.State, &r.Holds, &in.Group, &in.Topic, &in.Key, &source, &id); err != nil {
 			return err
 		}
 		i := slices.Index(sequences, r.Sequence)
@@ -216,7 +220,7 @@ func (s *ParkedEvents) Records(ctx context.Context, tx *sql.Tx, listed []*Parked
 			records[i] = r.withID()
 		}
 		return nil
-	}, `SELECT seq, state, grp, topic, partition_key, source, event_id FROM seambus_parked WHERE seq {in $1} {noscan seq}`, dialect.List(sequences))
+	}, `SELECT seq, state, holds, grp, topic, partition_key, source, event_id FROM seambus_parked WHERE seq {in $1} {noscan seq}`, dialect.List(sequences))
 }
 
 // Find returns the record of an event. It takes no lock, unless a handler's transaction needs one to
