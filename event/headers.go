@@ -15,8 +15,8 @@ type headersKey struct{}
 //
 //	ctx = event.WithHeader(ctx, "tenant", "acme")
 //
-// An empty value removes the header. Headers are not encrypted, and events recorded in a handler do
-// not inherit the handled event's headers.
+// An empty value removes the header. Headers are not encrypted. Events recorded in a handler inherit
+// only the headers listed in the propagate_headers setting, and WithHeader overrides those.
 //
 // A name must start with a letter and contain only letters, digits, '-', '_' and '.'. A value must
 // be text without control characters. An event can have up to 16 headers, totaling at most 4 KiB.
@@ -25,9 +25,7 @@ type headersKey struct{}
 func WithHeader(ctx context.Context, name, value string) context.Context {
 	headers := map[string]string{}
 	maps.Copy(headers, headersIn(ctx))
-	if headers[name] = value; value == "" {
-		delete(headers, name)
-	}
+	headers[name] = value // an empty value is kept, because it also suppresses an inherited header
 	return context.WithValue(ctx, headersKey{}, headers)
 }
 
@@ -36,9 +34,14 @@ func headersIn(ctx context.Context) map[string]string {
 	return headers
 }
 
-// addHeaders gives e the headers of [WithHeader].
+// addHeaders sets the headers of [WithHeader] and the inherited ones on e.
 func (e *Envelope) addHeaders(ctx context.Context) error {
-	headers := headersIn(ctx)
+	headers, err := e.inherit(ctx, headersIn(ctx))
+	if err != nil || len(headers) == 0 {
+		return err
+	}
+	headers = maps.Clone(headers)
+	maps.DeleteFunc(headers, func(_, value string) bool { return value == "" })
 	if len(headers) == 0 {
 		return nil
 	}
@@ -50,9 +53,8 @@ func (e *Envelope) addHeaders(ctx context.Context) error {
 			return fmt.Errorf("header %q is set by the topic's WithCQRS: use another name: %w", name, ErrInvalid)
 		}
 	}
-	all := maps.Clone(headers)
-	maps.Copy(all, e.Metadata)
-	e.Metadata = all
+	maps.Copy(headers, e.Metadata)
+	e.Metadata = headers
 	return nil
 }
 
@@ -67,7 +69,15 @@ func Header(ctx context.Context, name string) string {
 	switch {
 	case !ok && batchctx.In(ctx): // an empty value would look like a missing header, and be stored
 		panic("event: a batch has no Header: pass the context of one event, from bus.Each or bus.Contexts")
-	case !ok || p.env == nil:
+	case !ok:
+		return ""
+	}
+	return p.header(name)
+}
+
+func (p *parsed) header(name string) string {
+	switch {
+	case p.env == nil:
 		return ""
 	case p.env.Metadata != nil:
 		return p.env.Metadata[name]

@@ -4,6 +4,7 @@ import (
 	"context"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"github.com/seambus/seambus/bus"
 	"github.com/seambus/seambus/bus/bustest"
@@ -41,5 +42,22 @@ func TestAuditLogHasEachEventOnceWithItsTenant(t *testing.T) {
 		k.Handled().Header("tenant", "acme").Want(1)
 		awaitText(t, k.DB(), `SELECT group_concat(tenant || ' ' || CAST(payload AS TEXT), ', ') FROM audit`,
 			`acme {"orderId":"7","cents":0}, zenith {"orderId":"7","cents":5}`)
+	})
+}
+
+func TestReminderInheritsTheTenantThatTheConfigFileLists(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		k := bustest.New(t, bustest.WithConfig("tenants.yaml"))
+		reminders := event.NewTopic("reminders", OrderPlaced{})
+		bus.Handle(k.Bus(), Orders, "billing", func(ctx context.Context, e OrderPlaced) error {
+			return k.Outbox().RecordAt(ctx, inbox.Tx(ctx), reminders, time.Now().Add(time.Hour), e)
+		})
+		k.Start()
+		must(t, k.Bus().Publish(WithCaller(t.Context(), "acme", "ann"), Orders, OrderPlaced{OrderID: "7"}))
+		k.Settle()
+		k.Advance(2 * time.Hour)
+		k.Settle()
+		k.Published().Topic("reminders").Header("tenant", "acme").Header("user", "ann").Want(1)
 	})
 }

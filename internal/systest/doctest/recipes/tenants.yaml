@@ -1,7 +1,7 @@
 version: 1
 service: shop
 transport: sql://main
-baggage: true
+propagate_headers: [tenant, user]
 databases:
   main: {url: "${env:DATABASE_URL}"}
 outboxes:

@@ -7,10 +7,10 @@ import (
 	"testing"
 
 	"github.com/jackc/pgx/v5"
-	"go.opentelemetry.io/otel/baggage"
 
 	"github.com/seambus/seambus/bus"
 	"github.com/seambus/seambus/config/pgxdb"
+	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/inbox/pgxinbox"
 	"github.com/seambus/seambus/internal/db/dialect"
 	"github.com/seambus/seambus/internal/testkit/dialecttest"
@@ -18,16 +18,12 @@ import (
 )
 
 // WithCaller returns the context for a request, after you have checked who sent it.
-func WithCaller(ctx context.Context, tenant, user string) (context.Context, error) {
-	t, tenantErr := baggage.NewMemberRaw("tenant", tenant)
-	u, userErr := baggage.NewMemberRaw("user", user)
-	both, err := baggage.New(t, u)
-	return baggage.ContextWithBaggage(ctx, both), errors.Join(tenantErr, userErr, err)
+func WithCaller(ctx context.Context, tenant, user string) context.Context {
+	return event.WithHeader(event.WithHeader(ctx, "tenant", tenant), "user", user)
 }
 
-// EnterTenant switches the rest of tx to the schema of the tenant in ctx.
-func EnterTenant(ctx context.Context, tx pgx.Tx) error {
-	tenant := baggage.FromContext(ctx).Member("tenant").Value()
+// EnterTenant switches the rest of tx to the tenant's schema.
+func EnterTenant(ctx context.Context, tx pgx.Tx, tenant string) error {
 	if tenant == "" {
 		return bus.Permanent(errors.New("the event has no tenant"))
 	}
@@ -41,10 +37,10 @@ func WriteInvoice(ctx context.Context, e OrderPlaced) error {
 	if err != nil {
 		return err
 	}
-	if err := EnterTenant(ctx, tx); err != nil {
+	if err := EnterTenant(ctx, tx, event.Header(ctx, "tenant")); err != nil {
 		return err
 	}
-	user := baggage.FromContext(ctx).Member("user").Value()
+	user := event.Header(ctx, "user")
 	_, err = tx.Exec(ctx, `INSERT INTO invoices (order_id, placed_by) VALUES ($1, $2)`, e.OrderID, user)
 	return err
 }
@@ -76,10 +72,9 @@ func TestEachEventReachesTheSchemaOfItsTenant(t *testing.T) {
 
 			box := app.Outbox("default")
 			for n, tenant := range []string{"a", "b", "a", "b"} {
-				ctx, err := WithCaller(t.Context(), tenant, "user of "+tenant)
-				must(t, err)
+				ctx := WithCaller(t.Context(), tenant, "user of "+tenant)
 				must(t, pgxoutbox.InTx(ctx, box, pgxdb.Pool(app.DB("main")), func(tx pgx.Tx) error {
-					return errors.Join(EnterTenant(ctx, tx), box.Record(ctx, pgxoutbox.Tx(tx), Orders, OrderPlaced{OrderID: fmt.Sprint(n)}))
+					return errors.Join(EnterTenant(ctx, tx, tenant), box.Record(ctx, pgxoutbox.Tx(tx), Orders, OrderPlaced{OrderID: fmt.Sprint(n)}))
 				}))
 			}
 			const invoices = `SELECT string_agg(order_id, '' ORDER BY order_id) || ' ' || string_agg(DISTINCT placed_by, '') FROM `
