@@ -33,7 +33,8 @@ func (e Except) query(columns string, ranges Mask) *dialect.Query {
 // LastPendingExcept returns the highest number of a pending row in the ranges that e does not name, or zero.
 func (s *UnpublishedRows) LastPendingExcept(ctx context.Context, ranges Mask, e Except) (seq int64, err error) {
 	q := e.query(`seq`, ranges)
-	err = s.row(ctx, q.String()+` ORDER BY seq DESC LIMIT 1`, q.Args, &seq)
+	text, args := s.topics.after(inRanges, q.String()+` ORDER BY seq DESC LIMIT 1`, q.Args)
+	err = s.row(ctx, text, args, &seq)
 	if errors.Is(err, sql.ErrNoRows) {
 		return 0, nil
 	}
@@ -44,7 +45,8 @@ func (s *UnpublishedRows) LastPendingExcept(ctx context.Context, ranges Mask, e 
 func (s *UnpublishedRows) PendingExcept(ctx context.Context, ranges Mask, e Except, limit int, yield func(*Row) bool) error {
 	q := e.query(columns, ranges)
 	q.Add(` ORDER BY seq LIMIT ?`, limit)
-	_, err := s.read(ctx, yield, q.String(), q.Args...)
+	text, args := s.topics.after(inRanges, q.String(), q.Args)
+	_, err := s.read(ctx, yield, text, args...)
 	return err
 }
 

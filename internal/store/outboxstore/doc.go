@@ -40,6 +40,7 @@
 //	due.go                   [DueEvents] moves due events to seambus_outbox
 //	  duefloor.go            leaves out scheduled events that have gone, on PostgreSQL
 //	read.go                  [UnpublishedRows] reads the rows to publish
+//	  filter.go              restricts these reads to the topics of one broker
 //	  heldkeys.go            finds the keys with held rows, and the oldest row
 //	  backlog.go             finds the rows behind a backlog, and tells a backlog from a failure
 //	floor.go                 [Floors] lets a relay leave out published rows, on PostgreSQL

@@ -84,8 +84,8 @@ func (s *Floors) Final(ctx context.Context, w *Writers, top int64, e Epoch) (int
 }
 
 // FinalAbove is [Floors.Final] for the numbers above after, on any server. MySQL shows its locks only to
-// privileged users. There a dirty read finds the lowest pending row, whether it is committed or not.
-func (s *Floors) FinalAbove(ctx context.Context, w *Writers, after, top int64) (final int64, err error) {
+// privileged users. There a dirty read finds the lowest pending row of the topics, whether it is committed or not.
+func (s *Floors) FinalAbove(ctx context.Context, w *Writers, topics TopicFilter, after, top int64) (final int64, err error) {
 	if s.Name() == dialect.Postgres {
 		return s.Final(ctx, w, top, Epoch{})
 	}
@@ -94,9 +94,8 @@ func (s *Floors) FinalAbove(ctx context.Context, w *Writers, after, top int64) (
 		return 0, err
 	}
 	defer func() { tx.End(err) }()
-	err = tx.Do(func(ctx context.Context) error {
-		return s.Row(ctx, tx.SQL, `SELECT coalesce(min(seq) - 1, $2)`+head+` AND seq > $1 AND seq <= $2`, after, top).Scan(&final)
-	})
+	text, args := topics.after(head, `SELECT coalesce(min(seq) - 1, $2)`+head+` AND seq > $1 AND seq <= $2`, []any{after, top})
+	err = tx.Do(func(ctx context.Context) error { return s.Row(ctx, tx.SQL, text, args...).Scan(&final) })
 	return final, err
 }
 

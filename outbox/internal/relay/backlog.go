@@ -99,12 +99,12 @@ func (b *backlogs) passKeys(now time.Time) {
 // othersPending returns up to limit pending rows that are not in flight, without those of the slow topic and
 // of the passed keys. It begins at the lowest number, so it needs no cursor to keep the order of each key.
 func (b *backlogs) othersPending(
-	ctx context.Context, s *store.Store, mask store.Mask, inFlight map[int64]*item, limit int,
+	ctx context.Context, table *store.UnpublishedRows, mask store.Mask, inFlight map[int64]*item, limit int,
 ) (rows []*store.Row, readTo int64, err error) {
 	except, began := store.Except{Topic: b.topic, Keys: b.passed}, time.Now()
 	b.readAhead, b.passed = false, nil
 	readTo, bytes := math.MaxInt64, 0
-	err = s.Unpublished.PendingExcept(ctx, mask, except, limit+len(inFlight), func(row *store.Row) bool {
+	err = table.PendingExcept(ctx, mask, except, limit+len(inFlight), func(row *store.Row) bool {
 		if inFlight[row.Seq] == nil {
 			rows, bytes = append(rows, row), bytes+len(row.Payload)
 		}

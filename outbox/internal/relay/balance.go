@@ -11,7 +11,7 @@ import (
 // balancer notices that a few keys or a slow topic have taken the room, and makes room for the others.
 // The rules are in backlog.go.
 type balancer struct {
-	*common
+	*session
 
 	leases   *leases
 	inFlight *inFlight
@@ -67,7 +67,7 @@ func (b *balancer) makeRoom(ctx context.Context, now time.Time) {
 	if !s.wanted || s.running || now.Before(s.at) || len(b.inFlight.holds) > 0 {
 		return
 	}
-	b.speed.measure(now, b.count.accepted.Load())
+	b.speed.measure(now, b.inFlight.accepted)
 	c := b.crowd()
 	if c.busy == nil && c.Topic == "" {
 		s.wanted, s.at = !b.speed.slow, now.Add(searchEvery) // more counts as a crowd once the transport is slow
@@ -77,7 +77,7 @@ func (b *balancer) makeRoom(ctx context.Context, now time.Time) {
 	mask := b.leases.mask()
 	b.inBackground(func() func() {
 		began := time.Now()
-		other, err := b.store.Unpublished.LastPendingExcept(ctx, mask, c.Except)
+		other, err := b.reader.rows.LastPendingExcept(ctx, mask, c.Except)
 		took := time.Since(began)
 		return func() {
 			s.running, s.at = false, time.Now().Add(searchEvery+lookCostShare*took)

@@ -3,6 +3,7 @@ package relay
 import (
 	"context"
 	"errors"
+	"log/slog"
 	"time"
 
 	"github.com/seambus/seambus/internal/db/dbpool"
@@ -11,30 +12,41 @@ import (
 	"github.com/seambus/seambus/transport"
 )
 
-// longestProbe limits the time between two tries of an unavailable broker or topic.
+// longestProbe limits the time between two probes of an unavailable broker or topic.
 const longestProbe = 10 * time.Second
 
-// longestAside limits the time for which a relay without a broker leaves its keys to other relays.
-const longestAside = 5 * time.Minute
-
-// breaker is a circuit breaker. It opens when a call finds the broker unavailable. While it is
-// open, the relay sends single rows as probes and counts no attempts. Any answer of the broker
-// closes it; see settle.
+// breaker is the circuit breaker of one broker. It opens when a call finds the broker unavailable. While
+// it is open, the pipeline sends single rows as probes and counts no attempts. Any answer from the broker
+// closes it; see [sender.settle].
 type breaker struct {
-	*common
 	outage
+
+	log        *slog.Logger
+	transport  transport.Transport // only for advice in the log
+	count      *counters
+	firstDelay time.Duration
+
+	// suspects has the topics whose probes failed in the last outage, until they accept a row.
+	suspects map[string]bool
 }
 
-// outage is the state of the breaker. An answer of the broker resets it.
+// outage is the state of an open breaker.
 type outage struct {
-	delay  time.Duration // time between two probes; zero while the broker is available
+	delay  time.Duration // between two probes; zero while the broker is available
 	until  time.Time     // nothing is sent before this time
 	since  time.Time
-	probed bool // a probe has failed since the relay last took leases
+	probed bool // a probe has failed since the relay last acquired leases
 
-	aside      time.Duration // how long the relay last left its keys to others
-	asideUntil time.Time
-	recountAt  time.Time // when the relay next checks that another relay is left
+	probes map[string]time.Time // when each topic was last probed
+	failed map[string]bool      // topics whose probes have failed
+}
+
+func newBreaker(s *session, name string) *breaker {
+	b := &breaker{log: s.log, transport: s.transport, count: &s.count, firstDelay: min(s.cfg.FirstBackoff, longestProbe)}
+	if name != "" {
+		b.log = b.log.With("transport", name)
+	}
+	return b
 }
 
 func (b *breaker) isOpen() bool { return b.delay > 0 }
@@ -45,16 +57,16 @@ func isUnavailable(ctx context.Context, err error) bool {
 		ctx.Err() != nil && errors.Is(err, ctx.Err())
 }
 
-// open opens the circuit breaker. After a failed probe it doubles the time to the next one.
-func (b *breaker) open(probe bool, err error) {
+// open opens the circuit breaker after a failed call. After a failed probe it doubles the time to the next one.
+func (b *breaker) open(topic string, probe bool, err error) {
 	b.count.unavailable.Store(new(time.Now()))
 	switch {
 	case b.delay == 0:
-		b.delay, b.since = min(b.cfg.FirstBackoff, longestProbe), time.Now()
-		b.count.paused.Store(true)
+		b.outage = outage{delay: b.firstDelay, since: time.Now(), probes: make(map[string]time.Time), failed: make(map[string]bool)}
+		b.suspects = nil
 		b.logPause(err)
 	case probe:
-		b.probed = true
+		b.probed, b.failed[topic] = true, true
 		b.delay = min(2*b.delay, longestProbe)
 	default:
 		return
@@ -70,37 +82,29 @@ func (b *breaker) logPause(err error) {
 	b.log.Warn("broker unavailable, relay paused", "error", errtext.Clean(err))
 }
 
-func (b *breaker) close() {
-	b.outage = outage{}
-	b.count.paused.Store(false)
-	b.log.Info("broker available again, relay resumed")
-}
-
-// mustStandAside reports whether the relay must leave its keys to others. relays counts it too.
-func (b *breaker) mustStandAside(now time.Time, relays int) bool {
-	return b.isOpen() && b.probed && now.Sub(b.since) >= b.cfg.LeaseTTL && relays > 1
-}
-
-// beginAside notes that the relay has left its keys. It returns when to call stayAside.
-func (b *breaker) beginAside(now time.Time) time.Time {
-	ttl := b.cfg.LeaseTTL
-	b.probed, b.aside = false, min(max(2*b.aside, ttl), longestAside)
-	b.asideUntil = now.Add(jitter(b.aside))
-	b.log.Warn("broker unavailable, keys left to other relays", "until", b.asideUntil)
-	b.recountAt = now.Add(jitter(ttl / 2))
-	return b.recountAt
-}
-
-// stayAside returns until when the relay stays without keys, or zero if no other relay is left.
-func (b *breaker) stayAside(ctx context.Context, now time.Time) (until time.Time, err error) {
-	if !now.Before(b.recountAt) {
-		if live, err := b.store.Leases.LiveRelays(ctx); err != nil {
-			return time.Time{}, err
-		} else if live == 0 {
-			b.asideUntil = time.Time{}
-			return time.Time{}, nil
-		}
-		b.recountAt = now.Add(jitter(b.cfg.LeaseTTL / 2))
+// answered notes that the broker has accepted or rejected a row of a topic, which closes the breaker.
+func (b *breaker) answered(topic string) {
+	if b.isOpen() {
+		b.suspects, b.outage = b.failed, outage{}
+		b.log.Info("broker available again, relay resumed")
 	}
-	return earliest(b.recountAt, b.asideUntil), nil
+	delete(b.suspects, topic)
+}
+
+// nextProbe returns the class of the first lane of the topic that was probed longest ago, and delays the
+// probe after this one. There must be at least one lane.
+func (b *breaker) nextProbe(ready []*lane, now time.Time) class {
+	next := ready[0]
+	for _, ln := range ready {
+		if b.probes[ln.topic].Before(b.probes[next.topic]) {
+			next = ln
+		}
+	}
+	b.probes[next.topic], b.until = now, now.Add(b.delay)
+	return next.class(1)
+}
+
+// openFor reports whether the broker has been unavailable for d, and a probe has confirmed it.
+func (b *breaker) openFor(now time.Time, d time.Duration) bool {
+	return b.isOpen() && b.probed && now.Sub(b.since) >= d
 }

@@ -35,7 +35,7 @@ type dbRetry struct {
 	attempts int
 }
 
-func (c *common) newDBRetry(watch *stall.Watch, failure string) dbRetry {
+func (c *session) newDBRetry(watch *stall.Watch, failure string) dbRetry {
 	return dbRetry{probe: c.database, conns: dbpool.Of(c.cfg.DB).Connections(), log: c.log, stall: watch, failure: failure}
 }
 

@@ -25,7 +25,7 @@ func newIdleRelay(t *testing.T) idleRelay {
 	if err != nil {
 		t.Fatal(err)
 	}
-	r := newRunner(&common{Relay: &Relay{store: s, created: time.Now()}}, nil, nil)
+	r := newRunner(&session{Relay: &Relay{store: s, created: time.Now()}}, nil, nil)
 	r.scheduler.askedAt = r.created
 	return idleRelay{r, t, db}
 }
@@ -43,8 +43,8 @@ SELECT 'e' || n, 'notes', 'note.taken', 'key', 0 FROM generate_series(1, %d) n`,
 
 // findsRow polls once, at this time after the relay's start.
 func (p idleRelay) findsRow(after time.Duration) bool {
-	p.cursor.slowStart = false // the machine's speed must not decide whether it polls
-	nothingPending, err := p.glance(p.t.Context(), p.created.Add(after))
+	p.pipelines[0].reader.cursor.slowStart = false // the machine's speed must not decide whether it polls
+	nothingPending, err := p.pollIdle(p.t.Context(), p.created.Add(after))
 	if err != nil {
 		p.t.Fatal(err)
 	}

@@ -3,22 +3,27 @@ package relay
 import (
 	"context"
 	"maps"
+	"slices"
 	"time"
+
+	store "github.com/seambus/seambus/internal/store/outboxstore"
 )
 
-// The leases decide which rows the other parts may have. The runner tells the parts when the leases change.
+// The leases decide which rows the pipelines may have in memory. The runner updates them when the leases change.
 
-// keepLeases renews the leases when this is due, or when a relay has released ranges. It then reads
+// maintainLeases renews the leases when this is due, or when a relay has released ranges. It then reads
 // the blocked keys again if the ranges have changed or an operator has changed rows. It returns false
 // if the relay has no lease and needs none.
-func (r *runner) keepLeases(ctx context.Context, now time.Time, woken bool) (leased bool, err error) {
+func (r *runner) maintainLeases(ctx context.Context, now time.Time, woken bool) (leased bool, err error) {
 	l, renewed, ttl := r.leases, false, r.leases.length.nextTTL()
 	if !now.Before(l.renewAt()) {
 		if !woken && !r.needsLease(now) {
 			if found, err := r.findsWork(ctx); err != nil || !found {
 				return false, err
 			}
-			r.reader.unread = true
+			for _, p := range r.pipelines {
+				p.reader.unread = true
+			}
 		}
 		if err := l.renew(ctx, now, ttl); err != nil {
 			return false, err
@@ -43,7 +48,7 @@ func (r *runner) keepLeases(ctx context.Context, now time.Time, woken bool) (lea
 	}
 	tokens, surplus := l.divide()
 	if !maps.Equal(tokens, l.tokens) || changes != l.changes {
-		if err := r.learnBlocked(ctx, now, tokens); err != nil {
+		if err := r.reloadBlockedKeys(ctx, now, tokens); err != nil {
 			return false, err
 		}
 		l.tokens, l.changes = tokens, changes
@@ -55,15 +60,32 @@ func (r *runner) keepLeases(ctx context.Context, now time.Time, woken bool) (lea
 		l.length.renewedFor(ttl)
 		l.guard.renewed(term{l.until, ttl})
 	}
-	return true, l.release(ctx, r.inFlight.withoutRows(surplus))
+	return true, l.release(ctx, r.withoutRows(surplus))
 }
 
 // findsWork is the poll of a relay without leases. A discard makes no row pending, but it releases a key.
 func (r *runner) findsWork(ctx context.Context) (bool, error) {
-	if found, err := r.reader.anyPending(ctx); err != nil || found || len(r.inFlight.blocked.byKey) == 0 {
-		return found, err
+	for _, p := range r.pipelines {
+		if found, err := p.reader.anyPending(ctx); err != nil || found {
+			return found, err
+		}
+	}
+	if !r.pipelines.any(func(p *pipeline) bool { return len(p.inFlight.blocked.byKey) > 0 }) {
+		return false, nil
 	}
 	return r.leases.operatorChanged(ctx)
+}
+
+// withoutRows returns those of the ranges that have no rows in flight.
+func (r *runner) withoutRows(ranges []int) []int {
+	if len(ranges) == 0 {
+		return nil
+	}
+	var used store.Mask
+	for _, p := range r.pipelines {
+		used |= p.inFlight.ranges()
+	}
+	return slices.DeleteFunc(ranges, func(rng int) bool { return used>>rng&1 == 1 })
 }
 
 // keepIdleLease is the number of lease times for which an idle relay keeps its leases, to notice new relays.
@@ -74,27 +96,33 @@ const keepIdleLease = 6
 // may wait for hours. They can be marked as long as no other relay has taken their ranges. So the
 // leases may expire if no other relay was seen for some time.
 func (r *runner) needsLease(now time.Time) bool {
-	resume := r.held.dueAt()
+	hasWork := func(p *pipeline) bool {
+		resume := p.reader.heldDueAt()
+		return p.busy() || !resume.IsZero() && !resume.After(now)
+	}
 	switch {
-	case r.cfg.Poll > 0, r.store.Shared(), !r.leases.alone(), r.reader.unread, r.inFlight.sending(), !resume.IsZero() && !resume.After(now):
+	case r.cfg.Poll > 0, r.store.Shared(), !r.leases.alone(), r.pipelines.any(hasWork):
 		return true
-	case len(r.inFlight.rows) == 0:
+	case !r.pipelines.any((*pipeline).hasRows):
 		return false
 	}
 	return r.leases.claim.Absent > 0 || now.Sub(r.workedAt) < keepIdleLease*r.cfg.LeaseTTL
 }
 
-// learnBlocked reads the blocked keys in the ranges of tokens. The relay then reads all rows again
+// reloadBlockedKeys reads the blocked keys in the ranges of tokens. The relay then reads all rows again
 // that it has not sent: some may now belong to another relay, and others may have to be sent first.
-func (r *runner) learnBlocked(ctx context.Context, now time.Time, tokens map[int]int64) error {
+func (r *runner) reloadBlockedKeys(ctx context.Context, now time.Time, tokens map[int]int64) error {
 	found, err := r.store.Unpublished.Blocked(ctx, maskOf(tokens), r.cfg.HoldKey)
 	if err != nil {
 		return err
 	}
 	r.floor.drop() // a failed row may have been made pending by hand, and later rows of its key must not pass it
-	r.reader.forgetUnsent()
-	r.inFlight.outdate(tokens)
-	r.inFlight.blocked.learn(found, now, r.latestRetry(now))
+	for _, p := range r.pipelines {
+		p.reader.forgetUnsent()
+		p.inFlight.outdate(tokens)
+		own := slices.DeleteFunc(slices.Clone(found), func(k store.BlockedKey) bool { return !p.topics.Matches(k.Topic) })
+		p.inFlight.blocked.learn(own, now, r.latestRetry(now))
+	}
 	return nil
 }
 
@@ -103,25 +131,8 @@ func (r *runner) leave(ctx context.Context) error {
 	if err := r.leases.leave(ctx); err != nil {
 		return err
 	}
-	r.reader.forgetUnsent()
+	for _, p := range r.pipelines {
+		p.reader.forgetUnsent()
+	}
 	return nil
-}
-
-// standAside gives all keys to other relays if this relay has not reached its broker for one lease
-// TTL and other relays exist. It returns a time until which the relay stays without keys. Later
-// the relay takes its share again and sends one row as a probe. It returns earlier if no other
-// relay is left, because several relays may leave at once, and one must go on probing.
-func (r *runner) standAside(ctx context.Context, now time.Time) (until time.Time, err error) {
-	if now.Before(r.breaker.asideUntil) {
-		return r.breaker.stayAside(ctx, now)
-	}
-	// Rows that were sent must be marked first.
-	sent := r.inFlight.calls > 0 || r.marker.unwritten() || len(r.inFlight.rows) > r.inFlight.lanes.rows
-	if !r.breaker.mustStandAside(now, r.leases.claim.Relays) || sent {
-		return time.Time{}, nil
-	}
-	if err := r.leave(ctx); err != nil {
-		return time.Time{}, err
-	}
-	return r.breaker.beginAside(now), nil
 }

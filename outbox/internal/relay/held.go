@@ -12,62 +12,52 @@ const (
 	resumeMost = 20  // maximum number of keys whose held rows are read in one round of loop
 )
 
-// heldReader reads the held rows of blocked keys when they are due, and puts them into their lanes.
-type heldReader struct {
-	*common
-
-	leases        *leases
-	inFlight      *inFlight
-	reader        *reader // earlier pending rows must be read first
-	subscriptions *subscriptions
-}
-
-// dueAt returns the time at which held rows may continue, or zero if none may. It returns
+// heldDueAt returns the time at which held rows may continue, or zero if none may. It returns
 // zero until pending rows have been read, because these may have to be sent first.
-func (h *heldReader) dueAt() time.Time {
-	if h.reader.readTo == 0 || h.room() <= 0 {
+func (r *reader) heldDueAt() time.Time {
+	if r.readTo == 0 || r.heldRoom() <= 0 {
 		return time.Time{}
 	}
-	return h.inFlight.blocked.resumeAt
+	return r.inFlight.blocked.resumeAt
 }
 
-// room returns how many held rows the relay may read. They leave room for pending rows.
-func (h *heldReader) room() int {
-	free := h.cfg.InFlight - len(h.inFlight.rows)
-	if h.reader.unread {
+// heldRoom returns how many held rows the relay may read. They leave room for pending rows.
+func (r *reader) heldRoom() int {
+	free := r.cfg.InFlight - len(r.inFlight.rows)
+	if r.unread {
 		free /= 2
 	}
-	return min(free, h.cfg.InFlight-h.cfg.InFlight/8-h.inFlight.backlogs.rows)
+	return min(free, r.cfg.InFlight-r.cfg.InFlight/8-r.inFlight.backlogs.rows)
 }
 
-// readDue puts the next held rows into their lanes, for all keys that are due.
-func (h *heldReader) readDue(ctx context.Context, now time.Time) error {
-	if at := h.dueAt(); at.IsZero() || at.After(now) {
+// readHeld puts the next held rows into their lanes, for all keys that are due.
+func (r *reader) readHeld(ctx context.Context, now time.Time) error {
+	if at := r.heldDueAt(); at.IsZero() || at.After(now) {
 		return nil
 	}
 	var rows []*store.Row
 	var next time.Time
-	asked, room := 0, page{rows: h.room(), bytes: maxBytes/2 - h.inFlight.lanes.bytes}
-	for k, b := range h.inFlight.blocked.byKey {
-		wanted := b.wants(k, &h.inFlight.backlogs, &h.inFlight.lanes, h.cfg.InFlight)
-		if wanted == 0 || h.subscriptions.awaits(k.topic, now) {
+	asked, room := 0, page{rows: r.heldRoom(), bytes: maxBytes/2 - r.inFlight.lanes.bytes}
+	for k, b := range r.inFlight.blocked.byKey {
+		wanted := b.wants(k, &r.inFlight.backlogs, &r.inFlight.lanes, r.cfg.InFlight)
+		if wanted == 0 || r.subscriptions.awaits(k.topic, now) {
 			continue // resumeAt is set again when this condition ends
 		}
 		if !b.due.After(now) && asked < resumeMost && len(rows) < room.rows {
 			asked++
 			held := page{rows: min(wanted, room.rows-len(rows)), bytes: room.bytes}
-			if err := h.nextHeld(ctx, k, b, &held, now); err != nil {
+			if err := r.nextHeld(ctx, k, b, &held, now); err != nil {
 				return err
 			}
 			rows, room.bytes = append(rows, held.found...), held.bytes
 			waitsForLane := len(held.found) > 0 && k.key != "" && !b.backlog
-			if waitsForLane || h.inFlight.blocked.byKey[k] == nil || b.failed {
+			if waitsForLane || r.inFlight.blocked.byKey[k] == nil || b.failed {
 				continue
 			}
 		}
 		next = earliest(next, b.due)
 	}
-	return h.resume(ctx, rows, next)
+	return r.resume(ctx, rows, next)
 }
 
 // wants returns how many held rows of the key k may be read now. A key with a backlog fills up its share
@@ -104,24 +94,24 @@ func (p *page) add(row *store.Row) {
 func hasNotFailed(row *store.Row) bool { return row.Attempts <= row.Generation }
 
 // resume puts rows into their lanes, unless an operator has changed rows. Other keys are due at next.
-func (h *heldReader) resume(ctx context.Context, rows []*store.Row, next time.Time) error {
+func (r *reader) resume(ctx context.Context, rows []*store.Row, next time.Time) error {
 	if len(rows) > 0 {
-		if changed, err := h.leases.operatorChanged(ctx); err != nil || changed {
+		if changed, err := r.leases.operatorChanged(ctx); err != nil || changed {
 			return err
 		}
 	}
-	h.inFlight.blocked.resumeAt = next
+	r.inFlight.blocked.resumeAt = next
 	for _, row := range rows {
-		k, it := keyOf(row), h.inFlight.take(row, &h.leases.lease)
+		k, it := keyOf(row), r.inFlight.take(row, &r.leases.lease)
 		if it == nil {
 			if k.key != "" { // another relay has the key now
-				delete(h.inFlight.blocked.byKey, k)
+				delete(r.inFlight.blocked.byKey, k)
 			}
 			continue
 		}
-		h.inFlight.backlogs.add(it)
-		h.inFlight.lanes.add(it)
-		if b := h.inFlight.blocked.byKey[k]; b != nil {
+		r.inFlight.backlogs.add(it)
+		r.inFlight.lanes.add(it)
+		if b := r.inFlight.blocked.byKey[k]; b != nil {
 			b.taken = max(b.taken, row.Seq)
 		}
 	}
@@ -130,21 +120,21 @@ func (h *heldReader) resume(ctx context.Context, rows []*store.Row, next time.Ti
 
 // nextHeld adds the next held rows of a blocked key to p. If the key has no held rows left, nextHeld
 // unblocks it.
-func (h *heldReader) nextHeld(ctx context.Context, k laneKey, b *blockedKey, p *page, now time.Time) error {
+func (r *reader) nextHeld(ctx context.Context, k laneKey, b *blockedKey, p *page, now time.Time) error {
 	if k.key == "" {
-		return h.nextHeldKeyless(ctx, k, b, p, now)
+		return r.nextHeldKeyless(ctx, k, b, p, now)
 	}
 	empty := true
-	err := h.store.Unpublished.Waiting(ctx, k.topic, k.key, b.taken, h.cfg.HoldKey, func(row *store.Row) bool {
-		due := retryAt(row, now, h.latestRetry(now))
+	err := r.rows.Waiting(ctx, k.topic, k.key, b.taken, r.cfg.HoldKey, func(row *store.Row) bool {
+		due := retryAt(row, now, r.latestRetry(now))
 		switch {
-		case h.inFlight.rows[row.Seq] != nil: // already in flight
+		case r.inFlight.rows[row.Seq] != nil: // already in flight
 			return true
 		case row.State == store.Failed:
 			b.first, b.failed, b.backlog = row.Seq, true, false
 		case due.After(now):
 			b.first, b.due = row.Seq, due
-		case (row.Seq <= h.reader.readTo || h.inFlight.backlogs.hasRead(k.topic, row.Seq)) && !p.full():
+		case (row.Seq <= r.readTo || r.inFlight.backlogs.hasRead(k.topic, row.Seq)) && !p.full():
 			p.add(row)
 			return true
 		case len(p.found) == 0: // there may be earlier rows that are still pending
@@ -158,20 +148,20 @@ func (h *heldReader) nextHeld(ctx context.Context, k laneKey, b *blockedKey, p *
 	case len(p.found) > 0:
 		b.backlog = hasNotFailed(p.found[0]) && !b.failed
 	case !empty:
-	case b.backlog && h.reader.readTo < h.inFlight.backlogs.awaited:
+	case b.backlog && r.readTo < r.inFlight.backlogs.awaited:
 		b.due = now.Add(shortPause)
 	case b.taken > 0: // only a search from the beginning unblocks the key
 		b.taken = 0
 	default:
-		delete(h.inFlight.blocked.byKey, k)
+		delete(r.inFlight.blocked.byKey, k)
 	}
 	return err
 }
 
 // nextHeldKeyless is nextHeld for the rows without a key.
-func (h *heldReader) nextHeldKeyless(ctx context.Context, k laneKey, b *blockedKey, p *page, now time.Time) error {
-	rows := keylessRows{h.store, k.topic, h.leases.mask(), h.inFlight.rows, now, h.latestRetry(now)}
-	awaits := b.backlog && h.reader.readTo < h.inFlight.backlogs.awaited
+func (r *reader) nextHeldKeyless(ctx context.Context, k laneKey, b *blockedKey, p *page, now time.Time) error {
+	rows := keylessRows{r.store, k.topic, r.leases.mask(), r.inFlight.rows, now, r.latestRetry(now)}
+	awaits := b.backlog && r.readTo < r.inFlight.backlogs.awaited
 	atEnd, err := rows.next(ctx, b, p, !awaits)
 	if err != nil {
 		return err
@@ -188,13 +178,13 @@ func (h *heldReader) nextHeldKeyless(ctx context.Context, k laneKey, b *blockedK
 	case !b.retry.IsZero():
 		b.due = b.retry
 	default:
-		delete(h.inFlight.blocked.byKey, k)
+		delete(r.inFlight.blocked.byKey, k)
 	}
 	return nil
 }
 
 // latestRetry returns a time that is later than any retry that a backoff can set.
-func (c *common) latestRetry(now time.Time) time.Time { return now.Add(2 * c.cfg.LongestBackoff) }
+func (c *session) latestRetry(now time.Time) time.Time { return now.Add(2 * c.cfg.LongestBackoff) }
 
 // retryAt returns when a held row may be sent. If that time is later than any backoff allows, the
 // clock was set back, and the row may be sent now. This does not apply to rows without an attempt:

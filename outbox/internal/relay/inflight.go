@@ -1,7 +1,6 @@
 package relay
 
 import (
-	"slices"
 	"time"
 
 	store "github.com/seambus/seambus/internal/store/outboxstore"
@@ -28,6 +27,7 @@ type inFlight struct {
 	rows     map[int64]*item // by their numbers
 	lanes    lanes           // the rows that are not in a Publish call yet
 	calls    int             // running Publish calls
+	accepted int64           // rows that the broker has accepted so far
 	holds    []*item         // the rows that the marker must write as held
 	blocked  blockedKeys
 	backlogs backlogs
@@ -98,14 +98,20 @@ func (f *inFlight) outdate(tokens map[int]int64) {
 	}
 }
 
-// withoutRows returns those of the ranges that have no rows in flight.
-func (f *inFlight) withoutRows(ranges []int) []int {
-	if len(ranges) == 0 {
-		return nil
-	}
-	busy := make(map[int]bool)
+// anyRow reports whether a row in flight satisfies a condition.
+func (f *inFlight) anyRow(is func(*item) bool) bool {
 	for _, it := range f.rows {
-		busy[store.RangeOf(it.row.Shard)] = true
+		if is(it) {
+			return true
+		}
 	}
-	return slices.DeleteFunc(ranges, func(rng int) bool { return busy[rng] })
+	return false
+}
+
+// ranges returns the ranges that have rows in flight.
+func (f *inFlight) ranges() (used store.Mask) {
+	for _, it := range f.rows {
+		used |= 1 << store.RangeOf(it.row.Shard)
+	}
+	return used
 }

@@ -2,7 +2,10 @@ package relay
 
 import (
 	"fmt"
+	"log/slog"
 	"time"
+
+	"github.com/seambus/seambus/internal/observe/stall"
 )
 
 // A lease counts from the start of the round that renews it, and the relay publishes only while the
@@ -18,7 +21,9 @@ const (
 
 // leaseLength is for how long the relay takes its leases.
 type leaseLength struct {
-	*common
+	log        *slog.Logger
+	stall      *stall.Watch
+	configured time.Duration
 
 	ttl     time.Duration // of the last renewal
 	slowest time.Duration // of the rounds since then that had no error
@@ -26,11 +31,10 @@ type leaseLength struct {
 
 // nextTTL returns the TTL for a renewal. It at most doubles, so a single long pause changes little.
 func (l *leaseLength) nextTTL() time.Duration {
-	configured := l.cfg.LeaseTTL
 	switch {
-	case l.slowest > l.ttl/2 && l.ttl/configured < mostStretch:
+	case l.slowest > l.ttl/2 && l.ttl/l.configured < mostStretch:
 		return 2 * l.ttl
-	case l.slowest < l.ttl/8 && l.ttl > configured:
+	case l.slowest < l.ttl/8 && l.ttl > l.configured:
 		return l.ttl / 2
 	}
 	return l.ttl
@@ -41,7 +45,7 @@ func (l *leaseLength) renewedFor(ttl time.Duration) {
 	switch {
 	case ttl > l.ttl:
 		l.log.Warn("relay is slow, lease TTL extended", "took", l.slowest.Round(time.Millisecond), "lease", ttl, "remedy", slowRemedy)
-	case ttl < l.ttl && ttl == l.cfg.LeaseTTL:
+	case ttl < l.ttl && ttl == l.configured:
 		l.log.Info("relay has recovered, lease TTL restored", "lease", ttl)
 	}
 	l.ttl, l.slowest = ttl, 0
@@ -52,12 +56,12 @@ func (l *leaseLength) renewedFor(ttl time.Duration) {
 func (l *leaseLength) roundEnded(began time.Time) {
 	took := time.Since(began)
 	l.slowest = max(l.slowest, took)
-	if took < l.ttl || l.ttl/l.cfg.LeaseTTL < mostStretch {
-		l.stalls.leases.Worked()
+	if took < l.ttl || l.ttl/l.configured < mostStretch {
+		l.stall.Worked()
 		return
 	}
 	const failure = "leases expire before the relay can publish"
 	took = took.Round(time.Millisecond)
 	l.log.Warn(failure, "took", took, "lease", l.ttl, "remedy", slowRemedy)
-	l.stalls.leases.Failed(began, fmt.Errorf("%s: its statements took %v, and its longest lease is %v; %s", failure, took, l.ttl, slowRemedy))
+	l.stall.Failed(began, fmt.Errorf("%s: its statements took %v, and its longest lease is %v; %s", failure, took, l.ttl, slowRemedy))
 }

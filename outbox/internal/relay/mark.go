@@ -30,7 +30,7 @@ const (
 
 // marker writes the outcome of each row to the database, and then drops the row.
 type marker struct {
-	*common
+	*session
 
 	leases     *leases
 	inFlight   *inFlight

@@ -88,21 +88,21 @@ func (p *poller) expectMore(now time.Time, rows int, readAt time.Time) {
 	}
 }
 
-// glance polls a server with one query instead of three: for pending rows, for changes by operators
+// pollIdle polls a server with one query instead of three: for pending rows, for changes by operators
 // and other relays, and for scheduled events. It returns false if the relay is not idle, or a row is
-// pending. What glance has found unchanged, the rest of the round does not ask for again.
-func (r *runner) glance(ctx context.Context, now time.Time) (nothingPending bool, err error) {
-	s, f := r.scheduler, r.floor
+// pending. What pollIdle has found unchanged, the rest of the round does not ask for again.
+func (r *runner) pollIdle(ctx context.Context, now time.Time) (nothingPending bool, err error) {
+	s, f, cursor := r.scheduler, r.floor, r.pipelines[0].reader.cursor // the query covers all topics, so any cursor can time it
 	// A short interval of the user must not turn polls into reads without the floor.
 	ownPoll := f.seq > 0 && r.cfg.Poll > 0 && !now.Before(r.poller.at)
 	switch {
-	case !r.store.Shared(), r.reader.unread, len(r.inFlight.rows) > 0, now.Sub(r.leases.askedAt) < changesEvery && !ownPoll:
+	case !r.store.Shared(), r.pipelines.any((*pipeline).busy), r.pipelines.any((*pipeline).hasRows), now.Sub(r.leases.askedAt) < changesEvery && !ownPoll:
 		return false, nil
 	case s.askedAt.IsZero(), s.running, s.retry.attempts > 0: // the user may have no right to that table
 		return false, nil
 	}
 	f.keep(ctx, now)
-	if r.cursor.slowStart && (f.seq == 0 || f.behind) { // the query would pass many published rows
+	if cursor.slowStart && (f.seq == 0 || f.behind) { // the query would pass many published rows
 		f.current = false
 		return false, nil
 	}
@@ -115,9 +115,9 @@ func (r *runner) glance(ctx context.Context, now time.Time) (nothingPending bool
 	if f.seq > 0 && !f.holdsIn(g.Epoch) {
 		return false, nil
 	}
-	slow := r.cursor.slow(took, 0)
+	slow := cursor.slow(took, 0)
 	if f.seq == 0 {
-		r.cursor.slowStart = slow
+		cursor.slowStart = slow
 	}
 	if slow || g.Pending { // other relays may publish many rows, which this one never reads
 		f.current = false

@@ -2,6 +2,8 @@ package relay
 
 import (
 	"errors"
+	"log/slog"
+	"sync"
 	"time"
 
 	store "github.com/seambus/seambus/internal/store/outboxstore"
@@ -13,7 +15,8 @@ const replacedPause = 30 * time.Second
 
 // rollout is the wait of a relay for a step of a change of broker.
 type rollout struct {
-	*common
+	log     *slog.Logger
+	failing *sync.Map // of the [Relay]
 
 	pause time.Duration // the latest one, or zero
 }
@@ -32,7 +35,6 @@ func (w *rollout) awaits(err error) (pause time.Duration, waits bool) {
 		for _, topic := range replaced.Topics {
 			w.failing.Store(topic, topicFailure{at: time.Now(), err: replaced})
 		}
-		w.count.paused.Store(false) // an earlier outage would hide this reason in the health check
 		w.pause = replacedPause
 		return w.pause, true
 	case refused && other.Rollout:

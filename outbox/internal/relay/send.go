@@ -11,7 +11,7 @@ const publishBatch = 64
 
 // sender starts Publish calls for the rows in the lanes, and acts on their results.
 type sender struct {
-	*common
+	*session
 
 	leases   *leases
 	inFlight *inFlight
@@ -19,55 +19,59 @@ type sender struct {
 	caller   *caller
 	marker   *marker
 
-	topics topicCalls
-	warned time.Time // of an unavailable topic
+	inDatabase bool // the broker is a database, which may lose accepted messages in a failover
+	topics     topicCalls
+	warned     time.Time // of an unavailable topic
 }
 
 // publishReady starts Publish calls for the rows in the lanes. While the circuit breaker is open,
 // it sends a single row from time to time as a probe.
-func (s *sender) publishReady(ctx context.Context) {
-	now := time.Now()
-	if s.killed != nil || s.leases.from.Broken() || !now.Before(s.leases.until) || now.Before(s.breaker.until) || s.leases.brokerUnchecked() {
+func (s *sender) publishReady(ctx context.Context, now time.Time) {
+	f := s.inFlight
+	if now.Before(s.breaker.until) || len(f.lanes.ready) == 0 || f.calls >= s.cfg.Workers {
 		return
 	}
-	// The relay leaves when no call runs, and slow probes would always overlap.
-	if s.inFlight.calls > 0 && s.breaker.mustStandAside(now, s.leases.claim.Relays) {
+	if s.breaker.isOpen() {
+		s.startCall(ctx, s.breaker.nextProbe(f.lanes.ready, now), 1, now)
 		return
 	}
-	size, probe := min(publishBatch, s.cfg.Batch), s.breaker.isOpen()
-	if probe {
-		size = 1
-	}
-	for s.inFlight.calls < s.cfg.Workers {
-		c, found := s.inFlight.backlogs.nextClass(s.inFlight.lanes.ready, s.topics, s.cfg.Workers, size)
+	size := min(publishBatch, s.cfg.Batch)
+	for f.calls < s.cfg.Workers {
+		c, found := f.backlogs.nextClass(f.lanes.ready, s.topics, s.cfg.Workers, size)
 		if !found {
 			return
 		}
-		batch, restricted := s.inFlight.lanes.take(c, size), s.inFlight.backlogs.restricts(c)
-		s.inFlight.calls++
-		if restricted {
-			s.inFlight.backlogs.calls++
-		}
-		refusal := s.topics.begin(c.topic, now)
-		s.inBackground(func() func() {
-			if refusal != nil {
-				refuse(batch, refusal)
-			} else {
-				s.caller.send(ctx, c.topic, batch)
-			}
-			return func() {
-				if restricted {
-					s.inFlight.backlogs.calls--
-				}
-				if refusal == nil {
-					s.topics.end(c.topic, batch, time.Now())
-				}
-				s.settle(ctx, batch, probe)
-			}
-		})
-		if probe {
-			s.breaker.until = now.Add(s.breaker.delay)
-			return
-		}
+		s.startCall(ctx, c, size, now)
 	}
+}
+
+// startCall publishes up to size rows of one class in the background.
+func (s *sender) startCall(ctx context.Context, c class, size int, now time.Time) {
+	f := s.inFlight
+	batch, restricted := f.lanes.take(c, size), f.backlogs.restricts(c)
+	probe, suspect := s.breaker.isOpen(), s.breaker.suspects[c.topic] && !s.inDatabase
+	f.calls++
+	if restricted {
+		f.backlogs.calls++
+	}
+	refusal := s.topics.begin(c.topic, now)
+	s.inBackground(func() func() {
+		if refusal != nil {
+			refuse(batch, refusal)
+		} else {
+			s.caller.send(ctx, c.topic, batch)
+		}
+		return func() {
+			if restricted {
+				f.backlogs.calls--
+			}
+			if suspect && s.breaker.suspects[c.topic] && ctx.Err() == nil {
+				blameTopic(batch)
+			}
+			if refusal == nil {
+				s.topics.end(c.topic, batch, time.Now())
+			}
+			s.settle(ctx, batch, probe)
+		}
+	})
 }

@@ -7,8 +7,9 @@ import (
 	"time"
 )
 
-// common is what all parts of a run use: the relay, the log, and goroutines for single tasks.
-type common struct {
+// session is the state that all components share during one call of [Relay.Run]: the logger, and the
+// background tasks whose results the loop applies.
+type session struct {
 	*Relay // shared with other goroutines
 
 	log    *slog.Logger
@@ -20,15 +21,15 @@ type common struct {
 }
 
 // inBackground runs work on a new goroutine. The loop then calls the function that work returns,
-// which may use the fields of the parts.
-func (c *common) inBackground(work func() (result func())) {
+// which may use the fields of the components.
+func (c *session) inBackground(work func() (result func())) {
 	c.background++
 	go func() { c.results <- work() }()
 }
 
 // apply calls result, and the other results that have arrived. Many calls may have ended during one
 // statement of the database.
-func (c *common) apply(result func()) {
+func (c *session) apply(result func()) {
 	for {
 		c.background--
 		result()
@@ -41,7 +42,7 @@ func (c *common) apply(result func()) {
 }
 
 // die stops the relay as a killed process would stop.
-func (c *common) die(err error) {
+func (c *session) die(err error) {
 	c.killed = cmp.Or(c.killed, err)
 	c.kill()
 }
@@ -61,4 +62,14 @@ func earliest(a, b time.Time) time.Time {
 		return b
 	}
 	return a
+}
+
+// earliestOf returns the earliest time that is not zero, or zero.
+func earliestOf(times ...time.Time) (first time.Time) {
+	for _, at := range times {
+		if !at.IsZero() {
+			first = earliest(first, at)
+		}
+	}
+	return first
 }
