@@ -52,7 +52,7 @@ func (in *inner) forgiveAbsent() {
 		}
 	}
 	for _, p := range absent {
-		if top, _, _ := strings.Cut(p.Key, "."); slices.Contains([]string{"transport", "transports", "databases", "encryption"}, top) {
+		if top, _, _ := strings.Cut(p.Key, "."); slices.Contains([]string{"transport", "transports", "databases", "encryption", "schema_registry"}, top) {
 			continue
 		}
 		p.Remedy = "the kit uses the default; pass the value with config.WithEnvironment or config.WithSet"

@@ -21,8 +21,8 @@ const (
 // or with [FromMessage] if next is nil. An envelope without a type is assigned defaultType, unless
 // the message is a tombstone, whose type remains unknown; see [Decoder].
 //
-// The decoder does not contact the registry, and does not support Avro. If a topic has several
-// types and its messages have no ce_type header, next must set the type. It can read the framing's
+// The decoder does not contact the registry, and leaves Avro to package avroevent. If a topic has
+// several types and its messages have no ce_type header, next must set the type. It can read the framing's
 // values from the metadata: "confluent_schema_id" and, for protobuf, "confluent_message_indexes"
 // (for example, "0" or "1.0").
 func Confluent(defaultType string, next Decoder) Decoder {
@@ -64,7 +64,7 @@ func unframe(msg *message.Message) (*message.Message, error) {
 	}
 	indexes, rest, ok := cutIndexes(plain.Payload)
 	if !ok {
-		return nil, errors.New("event: the payload has Confluent's framing, but neither valid JSON nor protobuf follows it (Avro is not supported)")
+		return nil, errors.New("event: the payload has Confluent's framing, but neither valid JSON nor protobuf follows it (for Avro, use package avroevent instead of this decoder)")
 	}
 	plain.Metadata["confluent_message_indexes"], plain.Payload = indexes, rest
 	return plain, nil
@@ -96,5 +96,5 @@ func nameFraming(err error, data []byte) error {
 	if !isFramed(data) {
 		return err
 	}
-	return fmt.Errorf("the payload seems to have the framing of Confluent's Schema Registry (read it with the decoder event.Confluent): %w", err)
+	return fmt.Errorf("the payload seems to have the framing of Confluent's Schema Registry (read it with the decoder event.Confluent, or with package avroevent if it is Avro): %w", err)
 }

@@ -44,6 +44,9 @@ func (internals) Advice(t *Topic) (all []string) {
 // CheckReceived returns the mistakes in the types, current and old, into which a wire name is decoded.
 func (internals) CheckReceived(t *Topic, wire string) error {
 	errs, old := []error{t.checkType(t.types[wire], jsonfields.Receives)}, t.OldTypes(wire)
+	if codec, ok := t.Codec(t.types[wire]).(readier); ok {
+		errs = append(errs, codec.Ready())
+	}
 	for _, version := range slices.Sorted(maps.Keys(old)) {
 		errs = append(errs, t.checkType(old[version], jsonfields.Receives))
 	}

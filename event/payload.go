@@ -31,10 +31,11 @@ func unmarshal(codec Codec, data []byte, ptr reflect.Value) error {
 	if text := bytes.TrimSpace(data); inJSON && (len(text) == 0 || string(text) == "null") && jsonfields.NeedsNoData(rt) {
 		data = []byte("{}") // CloudEvents allows events without data
 	}
-	if err := codec.Unmarshal(data, ptr.Interface()); err != nil {
-		return nameFraming(jsonfields.Unquote(err, rt, data), data)
+	err := codec.Unmarshal(data, ptr.Interface())
+	if _, readsFraming := codec.(selfDescribing); err == nil || readsFraming {
+		return err
 	}
-	return nil
+	return nameFraming(jsonfields.Unquote(err, rt, data), data)
 }
 
 // checkRequired is for [Topic.WithRequiredFields]. The caller has decoded data into rt.
@@ -92,6 +93,8 @@ func usualMedia(media string) string {
 		return JSON{}.ContentType()
 	case media == "application/x-protobuf", media == "application/vnd.google.protobuf", strings.HasSuffix(media, "+protobuf"):
 		return "application/protobuf"
+	case media == "avro/binary", strings.HasSuffix(media, "+avro"):
+		return "application/avro"
 	}
 	return media
 }

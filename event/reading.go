@@ -3,6 +3,7 @@ package event
 import (
 	"cmp"
 	"errors"
+	"fmt"
 
 	"github.com/ThreeDotsLabs/watermill/message"
 
@@ -11,9 +12,12 @@ import (
 )
 
 // Decoder returns next, extended by what t knows about the messages of other producers: the names of
-// [Topic.WithCQRS], and the version in a body. A nil Decoder stands for [FromMessage].
+// [Topic.WithCQRS], and the type and version in a body. A nil Decoder stands for [FromMessage].
 func (internals) Decoder(t *Topic, next Decoder) Decoder {
-	if t == nil || t.cqrs.wires == nil && t.versioned == nil {
+	if t == nil {
+		return next
+	}
+	if _, describes := t.codecs[0].(selfDescribing); !describes && t.cqrs.wires == nil && t.versioned == nil {
 		return next
 	}
 	if next == nil {
@@ -24,8 +28,26 @@ func (internals) Decoder(t *Topic, next Decoder) Decoder {
 		if err != nil || env == nil {
 			return env, err
 		}
-		return t.withVersion(t.cqrs.typed(env), msg)
+		if env, err = t.withPayloadType(t.cqrs.typed(env)); err != nil {
+			return nil, err
+		}
+		return t.withVersion(env, msg)
 	}
+}
+
+// withPayloadType returns env with the type that the codec finds in its payload, if env has none.
+func (t *Topic) withPayloadType(env *Envelope) (*Envelope, error) {
+	codec, ok := t.codecs[0].(selfDescribing)
+	if !ok || env.Type != "" || !isFramed(env.Data) {
+		return env, nil
+	}
+	wire, err := codec.PayloadType(env.Data)
+	if err != nil {
+		return nil, unreadable(fmt.Errorf("event: decode: %w", err))
+	}
+	own := *env // a decoder may share its envelope
+	own.Type, own.ContentType = wire, t.codecs[0].ContentType()
+	return &own, nil
 }
 
 // withVersion returns env with the version in its body, if env has none and its type is [Versioned].

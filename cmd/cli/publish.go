@@ -83,6 +83,9 @@ func (f *publishFlags) run(c *cobra.Command, args []string) error {
 	if err != nil {
 		return err
 	}
+	if r := cfg.SchemaRegistry; r != nil && slices.Contains(r.Topics, f.form.Topic) {
+		return nothingSent(fmt.Errorf("topic %s contains Avro (see schema_registry.topics), but this command sends JSON: publish the events from a program", f.form.Topic))
+	}
 	ctx, err := f.withHeaders(c.Context())
 	if err := errors.Join(err, topicnames.Check("topic", f.form.Topic), f.chooseOutbox(cfg), cmp.Or(f.readContract(), f.form.CheckKey())); err != nil {
 		return fmt.Errorf("%w: %w", errUsage, err)

@@ -208,3 +208,12 @@ func TestVerifyDoesNotReportPublishedEventsAsOrphans(t *testing.T) {
 		r.run(verify, exitBroken, "(orphans): 1", "c-1")
 	})
 }
+
+func TestPublishRefusesAnAvroTopic(t *testing.T) {
+	t.Parallel()
+	file := shopFile(t, "outboxes: {default: {}}\nschema_registry: {url: 'https://registry.invalid', topics: [orders]}")
+	for _, line := range []string{publishShipped, publishShipped + " --record"} {
+		publishes(t, exitUsage, file, line, `{"order": "a", "n": 1}`, "nothing was sent", "topic orders contains Avro")
+	}
+	publishes(t, exitOK, file, "publish --topic plain --type x --no-key --record", `{}`, "recorded 1 event")
+}
