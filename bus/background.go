@@ -55,6 +55,9 @@ func (b *execution) startBackground(ctx context.Context, hold func(topic string)
 	for _, in := range b.inboxes() {
 		start("inbox sweep", in.Run)
 	}
+	if payloads := b.config.payloads; payloads != nil {
+		bg.wg.Go(func() { payloads.Run(ctx, b.transport, b.config.logger) })
+	}
 	for _, s := range b.effective {
 		for _, c := range s.checks {
 			bg.wg.Go(func() { c.Watch(ctx) })

@@ -16,6 +16,7 @@ import (
 	"github.com/seambus/seambus/internal/db/dbschema"
 	"github.com/seambus/seambus/internal/db/dialect"
 	"github.com/seambus/seambus/internal/safetext/errtext"
+	"github.com/seambus/seambus/payload"
 )
 
 func (x *examination) database(ctx context.Context, name string) {
@@ -119,6 +120,9 @@ func (x *examination) messagesFit(room dbschema.Room, name string) {
 	if room.Statement > 0 && len(x.config.stores(name)) > 0 && limit > room.Statement {
 		x.wrong(fmt.Errorf("max_allowed_packet is %d bytes, but the transport's messages may be up to %d: raise it on the server", room.Statement, limit),
 			"databases", name)
+	} else if room.Statement > 0 && len(x.config.stores(name)) > 0 && x.config.Payloads != nil && room.Statement <= payload.MaxBytes {
+		x.warn(fmt.Sprintf("max_allowed_packet is %d bytes, so larger events cannot be recorded, dead-lettered or watched here", room.Statement),
+			"if your events may be larger, raise it on the server", "databases", name)
 	}
 }
 

@@ -52,7 +52,7 @@ func (in *inner) forgiveAbsent() {
 		}
 	}
 	for _, p := range absent {
-		if top, _, _ := strings.Cut(p.Key, "."); slices.Contains([]string{"transport", "transports", "databases", "encryption", "schema_registry"}, top) {
+		if top, _, _ := strings.Cut(p.Key, "."); slices.Contains([]string{"transport", "transports", "databases", "encryption", "schema_registry", "payloads"}, top) {
 			continue
 		}
 		p.Remedy = "the kit uses the default; pass the value with config.WithEnvironment or config.WithSet"
@@ -77,6 +77,7 @@ func (s *Stack) replaceConnections(kit *kitlink.Replacements) {
 		s.databases[name] = kit.Database(name)
 	}
 	s.transport = kit.Transport
+	kit.Limit(c.limitsByTopic())
 	s.kitPort = kitlink.NewPort(&kitlink.Link{Check: s.checkRegistered, Close: s.closeParts})
 	for _, p := range slices.Concat(c.in().warnings, c.notInKit()) {
 		kit.Note(p.String())
@@ -95,9 +96,14 @@ func (c *Config) notInKit() (notes []Problem) {
 		if b.Settings == nil {
 			remedy = "to check them, pass config.WithDrivers and their variables"
 		}
-		note(true, "is replaced by the kit's broker, so its settings and limits have no effect", remedy, b.path...)
+		text := "is replaced by the kit's broker, so only its size limit has an effect"
+		if c.limitsOf(b).MessageBytes == 0 {
+			text = "is replaced by the kit's broker, so its settings and limits have no effect"
+		}
+		note(true, text, remedy, b.path...)
 	}
-	note(len(c.Topics) > 0, "has no effect, because all topics use the kit's broker", "", "topics")
+	note(len(c.Topics) > 0, "selects only size limits, because all topics use the kit's broker", "", "topics")
+	note(c.in().file.Has("payloads"), "is replaced by a store in memory", "", "payloads")
 	note(c.RequireBroker, "has no effect, because the kit's broker always answers", "", "require_broker")
 	for _, name := range c.databaseNames() {
 		note(!c.in().file.Has("databases", name), "is not in the file, so the service must pass it to config.WithDatabase", "", "databases", name)

@@ -107,6 +107,9 @@ func (s *Stack) closeParts() error {
 	if s.transport != nil {
 		errs = append(errs, s.transport.Close())
 	}
+	if s.payloads.Bucket != nil {
+		errs = append(errs, s.payloads.Bucket.Close())
+	}
 	for _, db := range s.owned {
 		errs = append(errs, db.Close())
 	}

@@ -15,6 +15,7 @@
 //     operator's note on the dead letter's cause.
 //   - The errors that processes report to `seambus status`.
 //   - The whole copy for watchers.
+//   - In a payload store: the event's objects.
 //   - In the audit log: the reasons and details of earlier commands about the event.
 //   - In sagas: events that wait for the start of their instance. Erasing a key also removes the
 //     instance with this ID.
@@ -33,6 +34,7 @@ import (
 	"github.com/seambus/seambus/internal/broker"
 	"github.com/seambus/seambus/internal/db/dialect"
 	"github.com/seambus/seambus/internal/events/metadata"
+	"github.com/seambus/seambus/payload"
 	"github.com/seambus/seambus/transport"
 )
 
@@ -47,6 +49,8 @@ type Service struct {
 	// Transport is queried for waiting events and for its retention. If it is nil and there are no
 	// Logs, the report lists these as unknown.
 	Transport transport.Transport
+	// Payloads is the bucket of its payload store, or nil.
+	Payloads payload.Bucket
 	// Subscriptions adds groups that have no inbox or may never have run.
 	Subscriptions []transport.Subscription
 }

@@ -60,6 +60,7 @@ const (
 	inGroup stage = iota
 	inOutbox
 	inLog
+	inPayloadStore
 	inSaga
 )
 
@@ -125,6 +126,7 @@ func (s *search) run(ctx context.Context) error {
 			return err
 		}
 	}
+	s.readPayloads(ctx)
 	for _, it := range s.selected() {
 		if it.Saga == "" {
 			s.addGroups(it)
@@ -159,6 +161,9 @@ func (s *search) addGroups(it *item) {
 	}
 	if it.inFlight && s.logs != nil {
 		s.doubtf("a running relay may still write an erased event to the log: run the erasure again in a minute")
+	}
+	if it.inFlight && slices.ContainsFunc(s.services, func(of Service) bool { return of.Payloads != nil }) {
+		s.doubtf("a running relay may still upload the payload of an erased event: run the erasure again in a few minutes")
 	}
 }
 

@@ -14,12 +14,14 @@ import (
 	"github.com/seambus/seambus/internal/db/dialect"
 	"github.com/seambus/seambus/internal/flow/kitlink"
 	"github.com/seambus/seambus/outbox"
+	"github.com/seambus/seambus/transport"
 )
 
 // WithConfig applies the settings in your service's config file, such as retry, on_dead, timeout
 // and require_tx. The kit opens the file as seambus.Open does, and [New] fails the test with the
-// same errors. It substitutes its own broker, empty databases and encryption keys, so the test
-// needs none of the service's drivers, servers or secrets.
+// same errors. It substitutes its own broker, empty databases, encryption keys and payload store, so
+// the test needs none of the service's drivers, servers or secrets. The broker keeps the size limit of
+// the file's transport.
 //
 // The file overrides [WithBus] and [WithOutbox], just as it overrides config.WithBusOptions in the
 // service, and handler options also apply as they do there. opts are passed to [config.Load]: use
@@ -58,6 +60,7 @@ func (k *Kit) openFile(busOpts []bus.Option, boxOpts []outbox.Option) error {
 	k.tb.Helper()
 	parts := &kitlink.Replacements{
 		Transport: k.outer, SQLite: k.server == nil, Keys: testKeys{}, Note: func(text string) { k.tb.Logf("bustest: %s", text) },
+		Payloads: &k.payloads, Limit: func(limits map[string]transport.Limits) { k.outer.limits = limits },
 	}
 	own := []config.Option{config.WithEnvironment(nil), replacer{config.WithBusOptions(append(busOpts, partial{bus.WithOutbox()})...), parts}}
 	cfg, err := k.cfg.file.load(own) // for the names of its outboxes, which the kit's options need

@@ -318,7 +318,7 @@ subscriptions:
 func TestEachKeyOfTheFileAppliesInTheKitOrIsNamed(t *testing.T) {
 	t.Parallel()
 	applied := strings.Fields("version service outboxes schedules inbox defaults subscriptions watch retired unread encryption baggage drain_timeout read_ahead")
-	named := strings.Fields("transport transports topics require_broker databases")
+	named := strings.Fields("transport transports topics require_broker databases payloads")
 	for field := range reflect.TypeFor[config.Config]().Fields() {
 		key, _, _ := strings.Cut(field.Tag.Get("config"), ",")
 		if key != "" && !slices.Contains(applied, key) && !slices.Contains(named, key) {

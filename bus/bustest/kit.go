@@ -16,6 +16,7 @@ import (
 	"github.com/seambus/seambus/config"
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/inbox"
+	"github.com/seambus/seambus/internal/claimcheck"
 	"github.com/seambus/seambus/internal/crash"
 	"github.com/seambus/seambus/internal/db/dbschema"
 	"github.com/seambus/seambus/internal/db/dialect"
@@ -42,6 +43,7 @@ type Kit struct {
 	in     *inbox.Inbox
 	ctx    context.Context // for the test's own calls: a crash makes the call fail, and kills no process
 
+	payloads  claimcheck.Memory // replaces the payload store of the config file
 	databases databases
 	processes processes
 	replays   replays

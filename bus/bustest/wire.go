@@ -8,7 +8,9 @@ import (
 
 	"github.com/ThreeDotsLabs/watermill/message"
 
+	"github.com/seambus/seambus/internal/claimcheck"
 	"github.com/seambus/seambus/internal/consume"
+	"github.com/seambus/seambus/payload"
 	"github.com/seambus/seambus/transport"
 	"github.com/seambus/seambus/transport/memory"
 )
@@ -17,9 +19,40 @@ import (
 type wire struct {
 	*memory.Transport
 	kit *Kit
+
+	limits map[string]transport.Limits // of the config file's transports, by topic; "" is the default
+	topic  string                      // see ForTopic
 }
 
 var _ transport.Transport = (*wire)(nil)
+
+// ForTopic returns w with the capabilities of one topic.
+func (w *wire) ForTopic(topic string) transport.Transport {
+	if _, routed := w.limits[topic]; !routed || topic == "" {
+		return w
+	}
+	return &wire{Transport: w.Transport, kit: w.kit, limits: w.limits, topic: topic}
+}
+
+// Capabilities includes the limits from the config file, unless the test has set its own.
+func (w *wire) Capabilities() transport.Capabilities {
+	caps := w.Transport.Capabilities()
+	if limits, known := w.limits[w.topic]; known && caps.Limits.MessageBytes == 0 {
+		caps.Limits = limits
+	}
+	return caps
+}
+
+// withPayload returns msg with the payload that the kit's store contains for it, or else msg itself.
+func (k *Kit) withPayload(msg *message.Message) *message.Message {
+	if !claimcheck.IsReference(msg) {
+		return msg
+	}
+	client, _ := claimcheck.New(payload.Store{Bucket: &k.payloads}) // the bucket is not nil
+	whole := msg.Copy()
+	_ = client.Load(context.Background(), whole) // the test may use a store of its own
+	return whole
+}
 
 // Publisher returns the memory transport's publisher with injected faults.
 func (w *wire) Publisher() message.Publisher { return &publisher{w.Transport.Publisher(), w.kit} }
@@ -98,7 +131,7 @@ func (p *publisher) Publish(topic string, msgs ...*message.Message) error {
 			i, original := index[j]
 			switch err := refused[j]; {
 			case err == nil && original:
-				p.kit.seen.published(topic, msg)
+				p.kit.seen.published(topic, p.kit.withPayload(msg))
 			case original:
 				failures = append(failures, transport.Failure{Index: i, ID: msg.UUID, Err: err})
 			}

@@ -33,6 +33,7 @@ import (
 	"github.com/seambus/seambus/internal/safetext/password"
 	"github.com/seambus/seambus/internal/store/outboxstore"
 	"github.com/seambus/seambus/outbox"
+	"github.com/seambus/seambus/payload/blobstore"
 	"github.com/seambus/seambus/transport/sqllog"
 )
 
@@ -170,7 +171,8 @@ func loadConfig(file string, opts ...config.Option) (*config.Config, error) {
 }
 
 func withLogins(opts []config.Option) []config.Option {
-	return append(opts, config.WithRDSIAM(rdsiam.Tokens(nil)), config.WithMySQLCertificates(mysql.RegisterTLSConfig))
+	return append(opts, config.WithRDSIAM(rdsiam.Tokens(nil)), config.WithMySQLCertificates(mysql.RegisterTLSConfig),
+		config.WithPayloadDriver(blobstore.Open))
 }
 
 // configured returns a database of the configuration.

@@ -38,7 +38,7 @@ Unhandled data is only listed unless you add --unhandled, which discards it. It 
 letters, unfinished saga instances, events that a group may still receive from the broker, and messages that a standalone Watermill router has
 not yet published. An event that becomes unhandled while the command runs is reported as kept, although some tables may already be erased.
 
-Only the Seambus tables are changed. The command does not erase copies on Kafka or other external brokers, in backups or logs, or in old row
+Only the Seambus tables and payload stores are changed. The command does not erase copies on external brokers, in backups or logs, or in old row
 versions in the database's files. It also misses data quoted in another event's error message, and the reasons entered for bulk operations.
 If events that were published without an outbox are still waiting on SQS, rerun the command after the groups have caught up.
 
@@ -121,6 +121,10 @@ func openToErase(c *cobra.Command, all *services, file string) (to erase.Service
 	to = erase.Service{Name: from.Name, Subscriptions: from.Declared, Inbox: from.InboxDB(), Transport: connectBroker(c.Context(), from.Broker)}
 	for _, box := range from.Outboxes {
 		to.Outboxes = append(to.Outboxes, erase.Tables{DB: box.At.DB, Prefix: box.At.Prefix})
+	}
+	store, err := all.openPayloads(c.Context(), s.config)
+	if to.Payloads = store.Bucket; err != nil { // the report lists it as unknown
+		to.Payloads = unreachableBucket{err: err}
 	}
 	if from.Log != nil {
 		to.Logs = []erase.Tables{{DB: from.Log.DB, Prefix: from.Log.Prefix}}

@@ -23,6 +23,7 @@ import (
 	"github.com/seambus/seambus/internal/ops/contract"
 	"github.com/seambus/seambus/internal/ops/publish"
 	"github.com/seambus/seambus/internal/store/outboxstore"
+	"github.com/seambus/seambus/payload"
 	"github.com/seambus/seambus/transport"
 )
 
@@ -200,6 +201,12 @@ func (f *publishFlags) sendDirectly(ctx context.Context, c *cobra.Command, cfg *
 	}
 	var databases services
 	defer func() { err = errors.Join(err, databases.close()) }()
+	opts := f.busOptions(cfg)
+	if store, err := databases.openPayloads(ctx, cfg); err != nil {
+		return nothingSent(err)
+	} else if store.Bucket != nil {
+		opts = append(opts, bus.WithPayloadStore(store))
+	}
 	var auditErr error
 	return events.Publish(ctx, t, func(ids []string) {
 		if auditErr != nil {
@@ -208,7 +215,7 @@ func (f *publishFlags) sendDirectly(ctx context.Context, c *cobra.Command, cfg *
 		if auditErr = f.audit(ctx, &databases, cfg, ids); auditErr != nil {
 			warnOnce(c, "`seambus verify` may report these events as orphans, because their IDs could not be written to the outbox's audit log: "+auditErr.Error())
 		}
-	}, f.busOptions(cfg)...)
+	}, opts...)
 }
 
 // audit notes the IDs of directly published events in the service's outboxes, where verify looks for them.
@@ -267,7 +274,11 @@ func (f *publishFlags) sendThroughOutbox(ctx context.Context, cfg *config.Config
 }
 
 func (f *publishFlags) check(ctx context.Context, cfg *config.Config, t transport.Transport, events *publish.Events) error {
-	if err := events.Check(ctx, t, f.busOptions(cfg)...); err != nil {
+	opts := f.busOptions(cfg)
+	if cfg.Payloads != nil {
+		opts = append(opts, bus.WithPayloadStore(payload.Store{Bucket: discardingBucket{}}))
+	}
+	if err := events.Check(ctx, t, opts...); err != nil {
 		return nothingSent(err)
 	}
 	return nil

@@ -15,6 +15,7 @@ import (
 
 	"github.com/seambus/seambus/config"
 	"github.com/seambus/seambus/internal/broker"
+	"github.com/seambus/seambus/internal/private"
 	"github.com/seambus/seambus/outbox"
 	"github.com/seambus/seambus/outbox/pgxoutbox"
 	"github.com/seambus/seambus/transport"
@@ -91,7 +92,12 @@ func (f *relayFlags) run(ctx context.Context, errOut io.Writer) (err error) {
 		boxes[i] = stack.Outbox(name)
 	}
 	log.Info("relaying", "outboxes", names, "transport", caps.Name)
+	var sweeper sync.WaitGroup
+	sweeping, stopSweeping := context.WithCancel(ctx)
+	sweeper.Go(func() { private.Of(stack).SweepPayloads(sweeping, stack) })
 	err = runAll(ctx, boxes)
+	stopSweeping()
+	sweeper.Wait()
 	log.Info("stopped", "outboxes", names)
 	return err
 }

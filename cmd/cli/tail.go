@@ -16,6 +16,7 @@ import (
 
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/internal/broker"
+	"github.com/seambus/seambus/internal/claimcheck"
 	"github.com/seambus/seambus/internal/db/dialect"
 	"github.com/seambus/seambus/internal/events/metadata"
 	"github.com/seambus/seambus/internal/ops/tail"
@@ -29,7 +30,8 @@ type tailFlags struct {
 	payload, asJSON  bool
 	limit            int
 
-	printed int
+	payloads *claimcheck.Client // nil without a payload store, or without --payload
+	printed  int
 }
 
 func tailCommand(own ownDrivers) *cobra.Command {
@@ -73,6 +75,13 @@ func (f *tailFlags) run(c *cobra.Command) (err error) {
 	if err != nil {
 		return err
 	}
+	if f.payload {
+		store, err := all.openPayloads(c.Context(), s.config)
+		if err != nil {
+			return err
+		}
+		f.payloads, _ = claimcheck.New(store) // it fails only without a bucket
+	}
 	sources, err := f.sources(c, &all, s)
 	if err != nil {
 		return err
@@ -82,7 +91,7 @@ func (f *tailFlags) run(c *cobra.Command) (err error) {
 		if page.Missed {
 			c.PrintErrln("warn   events may be missing here: they were deleted before they were read, or cannot be read")
 		}
-		ended := f.print(out, page.Messages)
+		ended := f.print(c.Context(), out, page.Messages)
 		return cmp.Or(out.Flush(), ended)
 	})
 	if errors.Is(err, errLimitReached) {
@@ -170,18 +179,21 @@ type tailed struct {
 	Source      string            `json:"source"`
 	Version     *uint64           `json:"version,omitempty"`
 	Encrypted   bool              `json:"encrypted,omitempty"`
-	Error       string            `json:"error,omitempty"` // why the envelope cannot be read
+	Error       string            `json:"error,omitempty"` // why the envelope or the payload cannot be read
 	Metadata    map[string]string `json:"metadata,omitempty"`
 	Payload     *[]byte           `json:"payload,omitempty"` // base64
 	PayloadJSON json.RawMessage   `json:"payload_json,omitempty"`
 }
 
 // print writes the messages that the flags select.
-func (f *tailFlags) print(out io.Writer, messages []*message.Message) error {
+func (f *tailFlags) print(ctx context.Context, out io.Writer, messages []*message.Message) error {
 	for _, msg := range messages {
 		e := f.read(msg)
 		if !f.selects(e.Type, e.Key) {
 			continue
+		}
+		if f.payload && claimcheck.IsReference(msg) {
+			e = f.readLarge(ctx, msg)
 		}
 		if !f.asJSON {
 			e.print(out)
@@ -209,6 +221,17 @@ func (f *tailFlags) read(msg *message.Message) *tailed {
 	}
 	if f.payload {
 		e.Payload, e.PayloadJSON = &env.Data, readableJSON(compact(env.Data))
+	}
+	return e
+}
+
+// readLarge downloads the payload into a copy of msg, so that a page does not keep all of its payloads in memory.
+func (f *tailFlags) readLarge(ctx context.Context, msg *message.Message) *tailed {
+	whole := msg.Copy()
+	err := f.payloads.Load(ctx, whole)
+	e := f.read(whole)
+	if err != nil {
+		e.Error, e.Payload = err.Error(), nil
 	}
 	return e
 }

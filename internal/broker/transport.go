@@ -109,6 +109,11 @@ func (t Transport) Routes() *Routes {
 // For returns the transport that answers questions about a topic. During a change of broker it stands for
 // both. Do not publish or subscribe with the result.
 func (t Transport) For(topic string) Transport {
+	if varies, ok := t.given.(interface {
+		ForTopic(topic string) transport.Transport
+	}); ok {
+		return Of(varies.ForTopic(topic))
+	}
 	r := t.Routes()
 	if r == nil {
 		return t.Opened()

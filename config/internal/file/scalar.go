@@ -46,8 +46,8 @@ var sizes = map[string]int64{
 
 var sizePattern = regexp.MustCompile(`^(\d{1,12}) ?([A-Za-z]+)$`)
 
-// size parses a number of bytes with its unit.
-func size(text string) (int64, error) {
+// Size parses a number of bytes with its unit.
+func Size(text string) (int64, error) {
 	m := sizePattern.FindStringSubmatch(text)
 	if m == nil || sizes[m[2]] == 0 {
 		return 0, errors.New("is not a size: write a number with its unit, as in 512KiB or 1MB")
@@ -66,7 +66,7 @@ func number(text string, f field) (int64, error) {
 		d, err := duration(text)
 		return int64(d), err
 	case f.is("size"):
-		return size(text)
+		return Size(text)
 	default:
 		return wholeNumber(text)
 	}

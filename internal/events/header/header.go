@@ -75,3 +75,6 @@ const (
 	// stop an event that would otherwise circulate forever.
 	DeadCount = "seambus_dead_count"
 )
+
+// ReferenceType is the [ContentType] of a message whose payload is in a payload store.
+const ReferenceType = "application/vnd.seambus.reference"

@@ -6,6 +6,7 @@ import (
 	"database/sql"
 
 	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/payload"
 	"github.com/seambus/seambus/transport"
 )
 
@@ -22,6 +23,11 @@ type Replacements struct {
 	SQLite bool
 	// Keys replace the keys of each encrypted topic.
 	Keys event.Keys
+	// Payloads replaces the bucket of the payload store.
+	Payloads payload.Bucket
+	// Limit receives the limits of the file's transports by topic, before Transport is used. The empty
+	// name stands for all other topics.
+	Limit func(map[string]transport.Limits)
 	// Note gets each setting that does not apply as in production, and each warning about the file.
 	Note func(text string)
 }

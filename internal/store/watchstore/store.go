@@ -10,7 +10,6 @@
 package watchstore
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"crypto/sha256"
@@ -162,9 +161,7 @@ func (s *Store) fits(ctx context.Context, tx *sql.Tx, header, payload []byte) (b
 	if s.Name() != dialect.MySQL || size <= insertBytes {
 		return true, nil
 	}
-	for _, escaped := range []byte("\x00\n\r\x1a'\"\\") {
-		size += bytes.Count(header, []byte{escaped}) + bytes.Count(payload, []byte{escaped})
-	}
+	size = dialect.EscapedSize(header) + dialect.EscapedSize(payload)
 	const statementText = 1024
 	var most int
 	err := s.Row(ctx, tx, `SELECT @@max_allowed_packet`).Scan(&most)

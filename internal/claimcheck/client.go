@@ -1,0 +1,162 @@
+// Package claimcheck moves payloads that are too large for the broker into a payload store, and back.
+//
+// Read in this order: reference.go defines what is published in place of a payload, client.go
+// uploads and downloads, publisher.go decides which messages need an upload, budget.go limits the
+// memory of downloads, and sweep.go deletes expired objects. memory.go is a bucket for tests.
+package claimcheck
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"sync/atomic"
+	"time"
+
+	"github.com/ThreeDotsLabs/watermill/message"
+
+	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/internal/nilcheck"
+	"github.com/seambus/seambus/internal/safetext/errtext"
+	"github.com/seambus/seambus/payload"
+	"github.com/seambus/seambus/transport"
+)
+
+// Client uses a payload store. It is safe for concurrent use. A nil Client stands for no store.
+type Client struct {
+	store payload.Store
+	owner string
+
+	failure atomic.Pointer[OutageError] // nil while the store works
+	probing atomic.Bool
+}
+
+// New returns a client of s.
+func New(s payload.Store) (*Client, error) {
+	if nilcheck.IsNil(s.Bucket) {
+		return nil, errors.New("the payload store's Bucket is nil (did you check the error from blobstore.Open?)")
+	}
+	if s.Retention < 0 {
+		return nil, fmt.Errorf("the payload store's Retention is %v, want zero or more", s.Retention)
+	}
+	return &Client{store: s, owner: hash(s.Service, ownerDigits)}, nil
+}
+
+// OutageError reports that the store has failed. The event is not the cause.
+type OutageError struct {
+	cause string
+	at    time.Time
+}
+
+func (e *OutageError) Error() string { return "payload store is unavailable: " + e.cause }
+
+// Is makes consumers and relays retry. It does not match [transport.ErrUnavailable], because a relay
+// would then stop publishing small events too.
+func (e *OutageError) Is(target error) bool {
+	return target == event.ErrUnavailable || target == transport.ErrTopicUnavailable
+}
+
+// IsOutage reports whether err contains an [OutageError].
+func IsOutage(err error) bool {
+	_, is := errors.AsType[*OutageError](err)
+	return is
+}
+
+// ErrNoStore is the error for a reference in a process without a store.
+var ErrNoStore = event.Contract(event.Disclose(errors.New(
+	"the payload is in a payload store, but none is configured: add the producer's payloads setting to the config file, or use bus.WithPayloadStore")))
+
+// upload stores the payload of msg, and returns a copy of msg that contains a reference instead.
+func (c *Client) upload(topic string, msg *message.Message) (*message.Message, error) {
+	ref := newReference(c.owner, topic, msg, time.Now())
+	err := c.call(msg.Context(), ref.Size, func(ctx context.Context) error { return c.store.Bucket.Put(ctx, ref.Object, msg.Payload) })
+	if err != nil {
+		return nil, err
+	}
+	return ref.replace(msg), nil
+}
+
+// Load replaces the reference in msg with its payload. It does nothing if msg is not a reference. It
+// assigns new Metadata and Payload fields, so it does not modify what msg shares with a transport.
+//
+// The error is an [OutageError], the cause of ctx, or permanent. msg is then unchanged.
+func (c *Client) Load(ctx context.Context, msg *message.Message) error {
+	if !IsReference(msg) {
+		return nil
+	}
+	if c == nil {
+		return ErrNoStore
+	}
+	ref, err := parseReference(msg)
+	if err != nil {
+		return err
+	}
+	var data []byte
+	err = c.call(ctx, ref.Size, func(ctx context.Context) (err error) {
+		data, err = c.store.Bucket.Get(ctx, ref.Object, ref.Size+1) // one more, to notice a longer object
+		return err
+	})
+	switch {
+	case errors.Is(err, payload.ErrNotFound):
+		return permanent("the payload is missing from the payload store: object %s has expired or was erased, or the producer uses another store", ref.Object)
+	case err != nil:
+		return err
+	case !ref.matches(data):
+		return permanent("the payload in the payload store has the wrong digest: object %s was changed after the upload", ref.Object)
+	}
+	ref.restore(msg, data)
+	return nil
+}
+
+func permanent(format string, args ...any) error {
+	return event.Permanent(event.Disclose(fmt.Errorf(format, args...)))
+}
+
+// A transfer may take baseTimeout, plus one second for each slowestRate bytes.
+const (
+	baseTimeout  = 10 * time.Second
+	slowestRate  = 512 << 10
+	probeTimeout = 2 * time.Second
+)
+
+// call runs one request for size bytes. It returns nil, [payload.ErrNotFound], the cause of ctx, or an
+// [OutageError].
+func (c *Client) call(ctx context.Context, size int, request func(context.Context) error) error {
+	if failure := c.failure.Load(); failure != nil && !c.mayRetry(ctx, failure) {
+		return failure
+	}
+	limited, cancel := context.WithTimeout(ctx, baseTimeout+time.Duration(size/slowestRate)*time.Second)
+	defer cancel()
+	switch err := request(limited); {
+	case err == nil, errors.Is(err, payload.ErrNotFound):
+		c.failure.Store(nil)
+		return err
+	case ctx.Err() != nil:
+		return context.Cause(ctx)
+	default:
+		failure := &OutageError{errtext.Clean(err), time.Now()}
+		c.failure.Store(failure)
+		return failure
+	}
+}
+
+// mayRetry probes a store that has failed. Only one caller waits for the probe, and only briefly, so that
+// a store that hangs does not occupy the workers that small events need. Any response counts, because
+// a producer may lack the privilege to read. A store that is too slow for the probe gets a real request
+// once per minute.
+func (c *Client) mayRetry(ctx context.Context, failure *OutageError) bool {
+	if !c.probing.CompareAndSwap(false, true) {
+		return false
+	}
+	defer c.probing.Store(false)
+	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
+	defer cancel()
+	_, _ = c.store.Bucket.Get(ctx, namePrefix+"probe", 1)
+	return ctx.Err() == nil || time.Since(failure.at) > time.Minute
+}
+
+// Ping returns nil if the bucket can be listed.
+func Ping(ctx context.Context, b payload.Bucket) error {
+	ctx, cancel := context.WithTimeout(ctx, baseTimeout)
+	defer cancel()
+	return b.List(ctx, PrefixOf(""), func(string) error { return nil })
+}
