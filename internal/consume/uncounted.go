@@ -5,6 +5,9 @@ import "errors"
 // ErrPostponed ends a delivery whose event only has to wait. It is not logged or reported as a failure.
 var ErrPostponed = errors.New("bus: the event must wait")
 
+// ErrGoexit is the result of a handler that has called runtime.Goexit, for example through t.FailNow.
+var ErrGoexit = errors.New("bus: the handler ended its goroutine")
+
 // ErrLocked ends a delivery that does not wait for the transaction which has its event.
 var ErrLocked = errors.New("another transaction is handling the event")
 

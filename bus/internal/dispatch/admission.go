@@ -13,137 +13,116 @@ import (
 	"github.com/seambus/seambus/transport"
 )
 
-// admission decides whether a handler may begin. After the bus has stopped, or the transport has
-// recalled a message, it may not. Then admission cancels the message's context, unless its handler
-// has begun. So code that makes an event wait needs to know nothing about a stop: it returns when
-// the context ends, and the event goes back to the broker without a counted attempt.
+// admission decides whether a handler may start. It may not once shutdown has begun, or once the
+// transport has recalled the message because its partition is moving. admission then cancels the
+// deliveries that are still waiting, and lets running handlers finish.
+//
+// A stage that blocks therefore needs no shutdown logic. It returns when its context is canceled, and
+// the event goes back to the broker without a counted attempt.
 type admission struct {
-	running context.Context // ends when the bus stops
-	drain   time.Duration   // of a stop
+	running context.Context // canceled when shutdown begins
+	drain   time.Duration   // how long running handlers may then take
 
 	mu      sync.Mutex
-	waiting map[*entrant]struct{}
+	waiting map[*scope]struct{} // the deliveries whose handler has not started
 }
 
-// entrant is a delivery. It is also the message's context, which saves an allocation.
-type entrant struct {
+// scope is the cancelable context of a delivery. It is part of the delivery, to save an allocation.
+type scope struct {
 	lazyctx.Context
 
-	of *admission
-	// Guarded by of.mu.
-	recalled bool
-	calls    bool            // its handler has begun, and has two steps
-	standby  *standby.Signal // set while it waits for the database between these steps
+	delivery  *delivery
+	admission *admission
+
+	// admission.mu guards these fields.
+	recalled   bool
+	inTwoSteps bool            // a handler with two steps has started
+	standby    *standby.Signal // set while the delivery waits for the database between these steps
 }
 
-type entrantKey struct{}
+type deliveryKey struct{}
 
-// Value returns e for entrantKey, and asks the parent for other keys.
-func (e *entrant) Value(key any) any {
-	if key == (entrantKey{}) {
-		return e
+// Value returns the delivery for deliveryKey, and asks the parent for other keys.
+func (s *scope) Value(key any) any {
+	if key == (deliveryKey{}) {
+		return s.delivery
 	}
-	return e.Context.Value(key)
+	return s.Context.Value(key)
 }
 
-// entrantOf returns nil if a middleware has replaced the message's context.
-func entrantOf(msg *message.Message) *entrant {
-	e, _ := msg.Context().Value(entrantKey{}).(*entrant)
-	return e
+// Recall implements [stopping.Receiver].
+func (s *scope) Recall() stopping.Call {
+	a := s.admission
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	s.recalled = true
+	if _, waiting := a.waiting[s]; waiting || s.onStandby() {
+		a.cancelIfRefused(s)
+	}
+	if !s.inTwoSteps {
+		return stopping.Call{}
+	}
+	return stopping.Call{Runs: true, Drain: a.drain}
 }
+
+func (s *scope) onStandby() bool { return s.standby != nil && s.standby.On() }
 
 func newAdmission(running context.Context, drain time.Duration) *admission {
-	a := &admission{running: running, drain: drain, waiting: make(map[*entrant]struct{})}
+	a := &admission{running: running, drain: drain, waiting: make(map[*scope]struct{})}
 	context.AfterFunc(running, func() {
 		a.mu.Lock()
 		defer a.mu.Unlock()
-		for e := range a.waiting {
-			a.refuse(e)
+		for s := range a.waiting {
+			a.cancelIfRefused(s)
 		}
 	})
 	return a
 }
 
-// enter gives msg its context, and notes that it waits. Call leave after the delivery.
-func (a *admission) enter(msg *message.Message) *entrant {
-	e := &entrant{of: a}
-	e.Init(msg.Context(), time.Time{})
-	msg.SetContext(e)
-	a.wait(e)
-	stopping.OnRecall(e, e)
-	return e
+func (a *admission) shuttingDown() bool { return a.running.Err() != nil }
+
+// enter creates the delivery of msg, in the waiting state. The caller must call leave.
+func (a *admission) enter(msg *message.Message) *delivery {
+	d := &delivery{msg: msg}
+	s := &d.scope
+	s.delivery, s.admission = d, a
+	s.Init(msg.Context(), time.Time{})
+	msg.SetContext(s)
+	a.wait(d)
+	stopping.OnRecall(s, s)
+	return d
 }
 
-// wait notes that e waits for its handler. An event of a failed batch waits again.
-func (a *admission) wait(e *entrant) {
-	if e == nil {
+func (a *admission) leave(d *delivery) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	delete(a.waiting, &d.scope)
+}
+
+// wait puts d into the waiting state, to which an event returns after a failed batch. d may be nil.
+func (a *admission) wait(d *delivery) {
+	if d == nil {
 		return
 	}
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	a.waiting[e], e.calls = struct{}{}, false
-	a.refuse(e)
+	a.waiting[&d.scope], d.scope.inTwoSteps = struct{}{}, false
+	a.cancelIfRefused(&d.scope)
 }
 
-func (a *admission) leave(e *entrant) {
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	delete(a.waiting, e)
-}
-
-// Recall implements [stopping.Receiver].
-func (e *entrant) Recall() stopping.Call {
-	e.of.mu.Lock()
-	defer e.of.mu.Unlock()
-	e.recalled = true
-	if _, waits := e.of.waiting[e]; waits || e.yields() {
-		e.of.refuse(e)
-	}
-	if !e.calls {
-		return stopping.Call{}
-	}
-	return stopping.Call{Runs: true, Drain: e.of.drain}
-}
-
-// yieldOn lets a recall end the wait of e between two steps, if s is on. The second step cannot run then,
-// so the partition would wait in vain. A nil s ends this.
-func (a *admission) yieldOn(e *entrant, s *standby.Signal) {
-	if e == nil {
-		return
-	}
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	e.standby = s
-	if e.recalled && e.yields() {
-		a.refuse(e)
-	}
-}
-
-func (e *entrant) yields() bool { return e.standby != nil && e.standby.On() }
-
-// refuse cancels e if its handler must not begin. The caller holds the lock.
-func (a *admission) refuse(e *entrant) {
-	switch {
-	case a.running.Err() != nil:
-		e.End(transport.ErrShutdown)
-	case e.recalled:
-		e.End(transport.ErrLeaseLost)
-	}
-}
-
-// begin returns nil if the handler may be called. msgs are all events of its transaction, because
-// the cancellation of any of them would end the call. twoSteps describes the handler.
+// begin ends the waiting state, or returns an error if the handler must not start. msgs are all events
+// of the transaction, because the cancellation of any of them would cancel the call.
 func (a *admission) begin(msgs []*message.Message, twoSteps bool) error {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	var refused error
-	if a.running.Err() != nil {
+	if a.shuttingDown() {
 		refused = transport.ErrShutdown
 	}
 	for _, msg := range msgs {
-		if e := entrantOf(msg); e != nil {
-			if a.refuse(e); e.Err() != nil {
-				refused = context.Cause(e)
+		if d := deliveryOf(msg); d != nil {
+			if a.cancelIfRefused(&d.scope); d.scope.Err() != nil {
+				refused = context.Cause(&d.scope)
 			}
 		}
 	}
@@ -151,10 +130,36 @@ func (a *admission) begin(msgs []*message.Message, twoSteps bool) error {
 		return refused
 	}
 	for _, msg := range msgs {
-		if e := entrantOf(msg); e != nil {
-			delete(a.waiting, e)
-			e.calls = twoSteps
+		if d := deliveryOf(msg); d != nil {
+			delete(a.waiting, &d.scope)
+			d.scope.inTwoSteps = twoSteps
 		}
 	}
 	return nil
+}
+
+// yieldOn lets a recall cancel d between its two steps while the signal is on. The process has then
+// lost its database, so the partition would wait for the second step in vain. A nil signal undoes
+// this. d may be nil.
+func (a *admission) yieldOn(d *delivery, signal *standby.Signal) {
+	if d == nil {
+		return
+	}
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	s := &d.scope
+	s.standby = signal
+	if s.recalled && s.onStandby() {
+		a.cancelIfRefused(s)
+	}
+}
+
+// cancelIfRefused cancels s if its handler must not start. The caller holds the lock.
+func (a *admission) cancelIfRefused(s *scope) {
+	switch {
+	case a.shuttingDown():
+		s.End(transport.ErrShutdown)
+	case s.recalled:
+		s.End(transport.ErrLeaseLost)
+	}
 }

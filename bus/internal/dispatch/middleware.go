@@ -11,34 +11,36 @@ import (
 	"github.com/seambus/seambus/internal/consume"
 )
 
-// A middleware may replace the context of a message, or pass on a copy. The steps inside it still need the
-// delivery's state, its envelope and its transaction. So the chain restores them at its end.
+// chain is the user's middleware around one layer of the delivery.
+//
+// Middleware may replace the context of a message, or pass on a copy. The inner layers still need the
+// delivery's state, its envelope and its transaction, so the chain restores them at its end.
+type chain struct {
+	handle   message.HandlerFunc
+	skips    *skipCheck
+	decode   event.Decoder
+	contexts sync.Map // the original context of each message that is inside the chain
+}
 
-// inside puts the user's middleware around fn. The first one is the outermost. If eachNeedsState is true, the
-// chain also restores the delivery before each middleware. Without middleware inside returns nil.
-func (c *consumer) inside(around []message.HandlerMiddleware, eachNeedsState bool, fn message.NoPublishHandlerFunc) message.HandlerFunc {
-	if len(around) == 0 {
+// newChain wraps fn in the middleware, of which the first is the outermost. It returns nil if there is
+// none. If restoreEach is true, the chain also restores the delivery before each middleware.
+func newChain(all []message.HandlerMiddleware, decode event.Decoder, restoreEach bool, fn message.NoPublishHandlerFunc) *chain {
+	if len(all) == 0 {
 		return nil
 	}
-	ch, guard := &chain{decode: c.readEnvelope}, newSkipGuard()
-	c.skips = append(c.skips, guard)
+	c := &chain{decode: decode, skips: newSkipCheck()}
 	h := func(msg *message.Message) ([]*message.Message, error) { //nolint:unparam // Watermill's signature
-		guard.notePass(msg)
+		c.skips.notePass(msg)
 		return nil, fn(msg)
 	}
-	for i, m := range slices.Backward(around) {
-		if eachNeedsState || i == len(around)-1 {
-			h = ch.restoreBefore(h)
+	for i, m := range slices.Backward(all) {
+		if restoreEach || i == len(all)-1 {
+			h = c.restoreBefore(h)
 		}
 		h = m(h)
 	}
-	return guard.around(honourNack(ch.remember(h)))
-}
-
-// chain knows the messages that are inside the middleware of one subscription.
-type chain struct {
-	decode   event.Decoder
-	contexts sync.Map // with which each message has entered
+	c.handle = c.skips.around(honorNack(c.remember(h)))
+	return c
 }
 
 func (c *chain) remember(h message.HandlerFunc) message.HandlerFunc {
@@ -78,14 +80,14 @@ func (c *chain) restoreValues(msg *message.Message) {
 	if err != nil {
 		return
 	}
-	if original := c.deliveryOf(env); original != nil {
+	if original := c.contextOf(env); original != nil {
 		msg.SetContext(fallbackContext{ctx, context.WithoutCancel(original)})
 		attach(msg, env)
 	}
 }
 
-// deliveryOf returns the context of the delivery of an event, or nil unless there is exactly one.
-func (c *chain) deliveryOf(of *event.Envelope) (found context.Context) {
+// contextOf returns the context of the delivery of an event, or nil unless there is exactly one.
+func (c *chain) contextOf(of *event.Envelope) (found context.Context) {
 	for _, value := range c.contexts.Range {
 		ctx := value.(context.Context)
 		if env, ok := event.FromContext(ctx); ok && env.ID == of.ID && env.Source == of.Source && env.PartitionKey == of.PartitionKey {

@@ -9,18 +9,19 @@ import (
 
 	"github.com/ThreeDotsLabs/watermill/message"
 
+	"github.com/seambus/seambus/bus/internal/dispatch/batching"
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/internal/consume"
 	"github.com/seambus/seambus/internal/crash"
 	"github.com/seambus/seambus/internal/observe/tracing"
 )
 
-// The events of a batch may share the second step of their handler. Each event still has its own first
-// step, and keeps its result as steps.go describes. The first steps run after the claim of the batch, because a
-// separate question whether the events are new would double the cost of the transaction.
+// With pgxbus.Writes, the events of a batch share the second step of their handler. Each event still
+// has its own first step, whose result is kept as steps.go describes. The first steps run after the
+// batch is claimed, because a separate query for duplicates would double the transaction's cost.
 
-// SharingHandler returns the handler that calls first for each event, and second with the results of a batch.
-// If second fails, the gatherer divides the batch until it has found the event.
+// SharingHandler returns a handler that calls first for each event, and second with the results of a
+// batch. If second fails, the batch is split until the failing event is found.
 func SharingHandler[E event.Event, R any](first func(context.Context, E) (R, error), second func(context.Context, []R) error) *Handler {
 	return &Handler{first: firstStep(first), messages: func(ctx context.Context, msgs []*message.Message) error {
 		results := make([]R, len(msgs))
@@ -34,7 +35,7 @@ func SharingHandler[E event.Event, R any](first func(context.Context, E) (R, err
 		case err == nil:
 			return nil
 		case errors.Is(ctx.Err(), context.DeadlineExceeded): // any of the events may have used up the time
-			return &timeoutError{err}
+			return batching.TimedOut(err)
 		case len(msgs) == 1:
 			consume.Of(msgs[0]).Called.Refused = true
 			return event.BatchError{0: err}
@@ -44,79 +45,75 @@ func SharingHandler[E event.Event, R any](first func(context.Context, E) (R, err
 	}}
 }
 
-func (h *Handler) shares() bool { return h.hasTwoSteps() && h.one == nil }
+// sharesStep reports whether h comes from [SharingHandler]. h may be nil.
+func (h *Handler) sharesStep() bool { return h.hasTwoSteps() && h.one == nil }
 
-// callsFor limits how long a batch begins first steps. The server ends a transaction that is idle for much
-// longer than one call may take.
-const callsFor = time.Second
+// startStepsFor limits how long a batch keeps starting first steps, because the server ends a
+// transaction that is idle for much longer than one call may take.
+const startStepsFor = time.Second
 
-var errCallsLeft = errors.New("bus: the batch has no time for further calls")
-
-// callAll makes the first steps that the claimed events of a batch lack. It does nothing for other handlers. The
-// batch has so many places of [calls], and borrows further ones only if they are free. See [consumer.watch] for late.
-func (c *consumer) callAll(ctx context.Context, msgs []*message.Message, places int64, late func(int)) error {
-	if c.results == nil || !c.Handlers[typeOf(msgs[0])].shares() {
-		return nil
-	}
+// runFirstSteps runs the missing first steps of a claimed batch concurrently. It uses the batch's own
+// slots, and borrows more if they are free.
+func (e *executor) runFirstSteps(ctx context.Context, msgs []*message.Message, slots int64, onOverdue func(int)) error {
 	errs, ended := make([]error, len(msgs)), make(chan struct{}, len(msgs))
 	var running, borrowed int64
-	late = whileAny(late)
+	onOverdue = oncePerBatch(onOverdue)
 	began, shared := time.Now(), consume.TransactionOf(ctx)
 calls:
 	for i, msg := range msgs {
 		switch {
-		case !lacksResult(msg):
+		case !needsFirstStep(msg):
 			continue
-		case running < places+borrowed:
-		case len(ended) == 0 && c.calls.borrow():
+		case running < slots+borrowed:
+		case len(ended) == 0 && e.slots.TryAcquire():
 			borrowed++
 		default:
 			<-ended
 			running--
-			if time.Since(began) > callsFor {
+			if time.Since(began) > startStepsFor {
 				break calls
 			}
 		}
 		running++
 		go func() {
 			defer func() { ended <- struct{}{} }()
-			errs[i] = errGoexit // it remains after runtime.Goexit
-			errs[i] = c.callInBatch(msg, shared, late)
+			errs[i] = consume.ErrGoexit // remains if the next line does not return
+			errs[i] = e.runFirstStep(msg, shared, onOverdue)
 		}()
 	}
 	for ; running > 0; running-- {
 		if <-ended; borrowed > 0 {
 			borrowed--
-			c.calls.leave(1)
+			e.slots.Release(1)
 		}
 	}
-	c.calls.leave(borrowed)
-	return resultOfCalls(ctx, msgs, errs)
+	e.slots.Release(borrowed)
+	return resultOfFirstSteps(ctx, msgs, errs)
 }
 
-// whileAny passes on only the first call that becomes overdue and the last that returns, so that a batch counts once.
-func whileAny(late func(int)) func(int) {
+// oncePerBatch reports only the first call that becomes overdue and the last one that returns.
+func oncePerBatch(onOverdue func(int)) func(int) {
 	var overdue atomic.Int64
 	return func(n int) {
 		if now := overdue.Add(int64(n)); now == 0 || now == int64(n) {
-			late(n)
+			onOverdue(n)
 		}
 	}
 }
 
-func lacksResult(msg *message.Message) bool { return consume.Of(msg).Called == nil }
+func needsFirstStep(msg *message.Message) bool { return consume.Of(msg).Called == nil }
 
-// callInBatch gives a first step the context of its own delivery, so the end of another one does not cancel it.
-func (c *consumer) callInBatch(msg *message.Message, shared *consume.Transaction, late func(int)) error {
+// runFirstStep uses the context of the event's own delivery, so that another event cannot cancel it.
+func (e *executor) runFirstStep(msg *message.Message, shared *consume.Transaction, onOverdue func(int)) error {
 	own := shared.Part()
-	err := c.invoke(consume.WithFirstStep(consume.WithTransaction(msg.Context(), own)), []*message.Message{msg}, nil, late)
+	err := e.invoker.invoke(consume.WithFirstStep(consume.WithTransaction(msg.Context(), own)), []*message.Message{msg}, nil, onOverdue)
 	if err == nil {
 		consume.Of(msg).Called.Own = own
 	}
 	return err
 }
 
-func resultOfCalls(ctx context.Context, msgs []*message.Message, errs []error) error {
+func resultOfFirstSteps(ctx context.Context, msgs []*message.Message, errs []error) error {
 	failed := make(event.BatchError)
 	for i, err := range errs {
 		if err != nil {
@@ -126,39 +123,16 @@ func resultOfCalls(ctx context.Context, msgs []*message.Message, errs []error) e
 	switch {
 	case len(failed) > 0:
 		return failed
-	case slices.ContainsFunc(msgs, lacksResult):
-		return errCallsLeft
+	case slices.ContainsFunc(msgs, needsFirstStep):
+		return batching.ErrFirstStepsLeft
 	}
 	return crash.At(ctx, crash.Called)
 }
 
-// callShared is [consumer.callBatch] for a shared second step.
-func (c *consumer) callShared(ctx context.Context, h *Handler, msgs []*message.Message) (err error) {
-	ctx, span := c.host.config.Spans.Process(ctx, c.Topic.Name(), c.Group, msgs)
-	defer func() { tracing.End(span, conceal(err, msgs...)) }()
-	defer c.recover(ctx, &err) // so that the span has the panic
+// callSharedStep is [invoker.callBatch] for a shared second step.
+func (in *invoker) callSharedStep(ctx context.Context, h *Handler, msgs []*message.Message) (err error) {
+	ctx, span := in.spans.Process(ctx, in.sub.Topic.Name(), in.sub.Group, msgs)
+	defer func() { tracing.End(span, redact(err, msgs...)) }()
+	defer in.recoverHandler(ctx, &err) // so that the span records a panic
 	return h.messages(ctx, msgs)
-}
-
-// manyEvents is the size of a batch from which its gatherer is busy. Smaller batches would save too few round
-// trips to be worth a wait.
-const manyEvents = 8
-
-// needsNoWait reports whether the next batch starts at once. The caller holds the lock.
-func (g *gatherer) needsNoWait() bool {
-	return g.eager && g.running == 0 && time.Since(g.large) > 2*g.c.Settings.BatchWait
-}
-
-// handleCalledFirst commits the events that have their results, and then makes the calls of the others.
-func (g *gatherer) handleCalledFirst(batch []*gathered, divided bool) {
-	var called, left []*gathered
-	for _, e := range batch {
-		if lacksResult(e.msg) {
-			left = append(left, e)
-		} else {
-			called = append(called, e)
-		}
-	}
-	g.handle(called, divided)
-	g.handle(left, divided)
 }

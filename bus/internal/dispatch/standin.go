@@ -14,29 +14,35 @@ import (
 	"github.com/seambus/seambus/internal/recent"
 )
 
-// Only the result of a delivery settles its message. A middleware that called Ack on the transport's
-// message, as Watermill's InstantAck does, would end the delivery before the handler has run, and the
-// event would be lost. So a subscription with middleware works on a stand-in.
-
 var errNacked = errors.New("bus: a middleware has called Nack")
 
-// deliverStandIn is [consumer.deliver] for a subscription with middleware.
-func (c *consumer) deliverStandIn(msg *message.Message) error {
-	standIn := message.NewMessageWithContext(msg.Context(), msg.UUID, msg.Payload)
-	standIn.Metadata = msg.Metadata
-	defer standIn.Nack() // a middleware may wait for Acked or Nacked; the first call counts
-	err := c.deliver(standIn)
-	if err == nil {
-		standIn.Ack()
-		for _, guard := range c.skips {
-			guard.forget(standIn)
-		}
+// withStandIn makes deliver work on a stand-in for the transport's message, unless all chains are nil.
+//
+// Only the result of a delivery may settle its message. Middleware that called Ack on the original, as
+// Watermill's InstantAck does, would acknowledge the event before it is handled, and could lose it.
+func withStandIn(deliver func(*delivery) error, chains ...*chain) func(*delivery) error {
+	chains = slices.DeleteFunc(chains, func(c *chain) bool { return c == nil })
+	if len(chains) == 0 {
+		return deliver
 	}
-	return err
+	return func(d *delivery) error {
+		standIn := message.NewMessageWithContext(d.msg.Context(), d.msg.UUID, d.msg.Payload)
+		standIn.Metadata = d.msg.Metadata
+		d.msg = standIn
+		defer standIn.Nack() // middleware may wait for Acked or Nacked; only the first call counts
+		err := deliver(d)
+		if err == nil {
+			standIn.Ack()
+			for _, c := range chains {
+				c.skips.forget(standIn)
+			}
+		}
+		return err
+	}
 }
 
-// honourNack returns an error if a middleware has called Nack and returned nil, and the event is not done.
-func honourNack(h message.HandlerFunc) message.HandlerFunc {
+// honorNack returns an error if a middleware has called Nack and returned nil, and the event is not done.
+func honorNack(h message.HandlerFunc) message.HandlerFunc {
 	return func(msg *message.Message) ([]*message.Message, error) {
 		state := consume.Of(msg) // before a middleware can replace the context
 		out, err := h(msg)
@@ -54,23 +60,23 @@ func honourNack(h message.HandlerFunc) message.HandlerFunc {
 var errSkipped = event.Permanent(event.Disclose(errors.New("bus: a middleware has skipped an event whose earlier attempt has failed or had to wait: " +
 	"let it filter only first attempts; remove a deduplicator, because the bus skips duplicates itself")))
 
-// skipGuard lets a chain of middleware skip only events that are new to it. A deduplicator takes the
-// second attempt for a duplicate, and the event would be acknowledged without an effect or a record.
-type skipGuard struct {
+// skipCheck allows a chain to skip only events that are new to it. Deduplicating middleware mistakes a
+// retry for a duplicate, and would acknowledge the event without an effect or a record.
+type skipCheck struct {
 	mu   sync.Mutex
 	open *recent.Map[consume.Key, struct{}] // events that the chain has passed on or failed, and that are not done
 }
 
-func newSkipGuard() *skipGuard {
-	return &skipGuard{open: recent.New[consume.Key, struct{}](0, consume.MaxCounted)}
+func newSkipCheck() *skipCheck {
+	return &skipCheck{open: recent.New[consume.Key, struct{}](0, consume.MaxCounted)}
 }
 
 // around returns errSkipped if h returns nil without a call of notePass, and the event is not new.
-func (g *skipGuard) around(h message.HandlerFunc) message.HandlerFunc {
+func (g *skipCheck) around(h message.HandlerFunc) message.HandlerFunc {
 	return func(msg *message.Message) (out []*message.Message, err error) {
 		ctx, state, key, passed := msg.Context(), consume.Of(msg), consume.KeyOf(msg), new(atomic.Bool)
 		msg.SetContext(context.WithValue(msg.Context(), g, passed))
-		err = errNoResult // it remains after a panic
+		err = errNoResult
 		defer func() {
 			g.mu.Lock()
 			defer g.mu.Unlock()
@@ -87,14 +93,14 @@ func (g *skipGuard) around(h message.HandlerFunc) message.HandlerFunc {
 }
 
 // notePass notes that msg has reached the end of the chain.
-func (g *skipGuard) notePass(msg *message.Message) {
+func (g *skipCheck) notePass(msg *message.Message) {
 	if passed, ok := msg.Context().Value(g).(*atomic.Bool); ok {
 		passed.Store(true)
 	}
 }
 
-// forget ends the guard of an acknowledged event, unless the event may come again from the inbox.
-func (g *skipGuard) forget(msg *message.Message) {
+// forget stops tracking an acknowledged event, unless the event may come again from the inbox.
+func (g *skipCheck) forget(msg *message.Message) {
 	if o := consume.Of(msg).Outcome; o == consume.Held || o == consume.Delayed || o == consume.Dead {
 		return
 	}

@@ -23,88 +23,100 @@ import (
 	"github.com/seambus/seambus/transport"
 )
 
-// A handler with two steps takes the way of every handler. Its first step is one more call of invoke,
-// before the transaction. Both steps are one attempt.
+// A handler of bus.Call has two steps, which together are one attempt. The first calls an external
+// system outside the transaction, and the second stores its result inside it. The first step may be
+// expensive or have side effects, so its result is kept if only the database fails.
 
 var errNoCall = event.Disclose(errors.New("bus: the result of the first step is lost: an inner middleware must keep the message's context"))
 
 func (h *Handler) hasTwoSteps() bool { return h != nil && h.first != nil }
 
-// calledIn returns the result of the delivery's first step, or nil.
-func calledIn(ctx context.Context) *consume.Called {
+// twoStepHandler returns the handler of msg if it has two steps, and otherwise nil.
+func (e *executor) twoStepHandler(msg *message.Message) *Handler {
+	if e.results == nil {
+		return nil
+	}
+	if h := e.sub.Handlers[typeOf(msg)]; h.hasTwoSteps() {
+		return h
+	}
+	return nil
+}
+
+// firstStepResult returns the result of the delivery's first step, or nil.
+func firstStepResult(ctx context.Context) *consume.Called {
 	if state := consume.From(ctx); state != nil {
 		return state.Called
 	}
 	return nil
 }
 
-// takeSteps calls the first step if the event is new, and then has the second one run in the
-// transaction. If that fails only because of the database, the next delivery gets the result.
-func (c *consumer) takeSteps(msg *message.Message) (err error) {
+// runSteps runs the first step if the event is new and has no kept result, and then the second step.
+func (e *executor) runSteps(msg *message.Message) (err error) {
 	state, msgs := consume.Of(msg), []*message.Message{msg}
 	ctx, key := msg.Context(), resultKeyOf(msg)
-	if state.Called = c.results.take(key); state.Called != nil && envelopeOf(msg).Encrypted() {
+	if state.Called = e.results.take(key); state.Called != nil && envelopeOf(msg).Encrypted() {
 		state.Decrypted = true // an error may quote the result
 	}
 	defer func() {
 		if state.Called != nil && keepsResult(ctx, err, state) {
-			c.results.keep(key, state.Called)
+			e.results.keep(key, state.Called)
 		}
 		state.Called = nil
 	}()
-	if c.Handlers[typeOf(msg)].shares() {
-		if g := c.batcher.gathererOf(msg); g != nil {
-			return c.storeResult(msg, g.add)
-		}
-		return c.storeResult(msg, c.transact)
+	if e.twoStepHandler(msg).sharesStep() { // its first step runs after the claim; see sharing.go
+		return e.runSecondStep(msg)
 	}
-	if state.Called == nil && c.Settings.Inbox != nil {
-		if err := c.Attached.Handle(ctx, msgs, true, nil); !errors.Is(err, consume.ErrNew) {
+	if state.Called == nil && e.sub.Settings.Inbox != nil {
+		if err := e.sub.Attached.Handle(ctx, msgs, true, nil); !errors.Is(err, consume.ErrNew) {
 			return err
 		}
 	}
-	if err := c.begin(msgs); err != nil { // from here on, a stop waits for both steps
+	if err := e.startHandler(msgs); err != nil { // from here on, shutdown waits for both steps
 		return err
 	}
-	defer c.calls.end()
+	defer e.slots.Exit()
 	if state.Called == nil {
-		if err := c.invoke(consume.WithFirstStep(ctx), msgs, nil, func(int) {}); err != nil {
+		if err := e.invoker.invoke(consume.WithFirstStep(ctx), msgs, nil, overdueFunc(nil)); err != nil {
 			return err
 		}
 		if err := crash.At(ctx, crash.Called); err != nil {
 			return err
 		}
 	}
-	return c.storeResult(msg, c.transact)
+	return e.runSecondStep(msg)
 }
 
-// After a switchover each old connection fails once, while the probe already gets a new one and finds no
-// outage. So a result waits in its delivery for unconfirmedFor even then, with growing pauses.
+// After a switchover, each old connection fails once, while the probe already receives a new one and
+// finds no outage. The second step is therefore retried for unconfirmedFor even without an outage.
 const unconfirmedPause, unconfirmedFor = 25 * time.Millisecond, 5 * time.Second
 
-// storeResult calls transact again after each failure of the database, if the first step has succeeded.
-// The event stays here, because the broker might give it to another process, which would call again.
-func (c *consumer) storeResult(msg *message.Message, transact func(*message.Message) error) error {
-	ctx, state := msg.Context(), consume.Of(msg)
+// runSecondStep runs the transaction, and retries it after database failures once the first step has
+// succeeded. The event stays in this process, because another one would repeat the first step.
+func (e *executor) runSecondStep(msg *message.Message) (err error) {
+	ctx, state, batcher := msg.Context(), consume.Of(msg), e.batchers.of(msg)
 	var unconfirmedSince time.Time
 	for {
 		if state.Called != nil {
 			state.Called.Refused = false
 		}
-		err := transact(msg)
-		mayWait := state.Called != nil && blamesDatabase(err) && ctx.Err() == nil && c.Database != nil
+		if batcher != nil {
+			err = batcher.Add(msg)
+		} else {
+			err = e.transact(msg.Context(), single(msg))
+		}
+		mayWait := state.Called != nil && isDatabaseFailure(err) && ctx.Err() == nil && e.database != nil
 		if !mayWait {
 			return err
 		}
-		explained := c.Database.Explains(ctx, err)
-		silent := !explained && dialect.TroubleOf(err) == dialect.Unanswered && c.Database.Silent(ctx)
+		down := e.database.probe.Explains(ctx, err)
+		silent := !down && dialect.TroubleOf(err) == dialect.Unanswered && e.database.probe.Silent(ctx)
 		var pause time.Duration
 		switch {
-		case explained || silent:
+		case down || silent:
 			unconfirmedSince = time.Time{}
 		case errors.Is(err, failover.ErrOtherServer): // the event must be read again
 			return err
-		case c.admission.running.Err() != nil: // a stop begins no further transaction without an outage
+		case e.admission.shuttingDown(): // only an outage justifies another transaction now
 			return err
 		case unconfirmedSince.IsZero():
 			unconfirmedSince = time.Now()
@@ -113,41 +125,42 @@ func (c *consumer) storeResult(msg *message.Message, transact func(*message.Mess
 		default:
 			pause = min(max(time.Since(unconfirmedSince), unconfirmedPause), time.Second)
 		}
-		if c.awaitWithResult(msg, pause, silent) != nil {
+		if e.awaitWithResult(msg, pause, silent) != nil {
 			return err
 		}
 	}
 }
 
-// blamesDatabase reports whether err costs no attempt, and neither the handler nor a limit of the
-// subscription has asked for a later delivery.
-func blamesDatabase(err error) bool {
-	return !consume.Verdict{Cause: err}.FromHandler() && !errors.Is(err, errPostponed) && !errors.Is(err, errNoPermit)
+// isDatabaseFailure reports whether err is uncounted, and neither the handler nor a limit of the
+// subscription has requested a later delivery.
+func isDatabaseFailure(err error) bool {
+	return !consume.Verdict{Cause: err}.FromHandler() && !errors.Is(err, consume.ErrPostponed)
 }
 
-// awaitWithResult waits for pause, and then for the end of an outage. Only a handover ends the wait earlier.
-func (c *consumer) awaitWithResult(msg *message.Message, pause time.Duration, silent bool) error {
-	e := entrantOf(msg)
-	if c.Handlers[typeOf(msg)].shares() { // each transaction begins this handler again, so a stop does not wait for it
-		c.admission.wait(e)
+// awaitWithResult sleeps for pause, and then waits for the end of the outage. A handover of the
+// partition to a process that still has its database ends the wait early.
+func (e *executor) awaitWithResult(msg *message.Message, pause time.Duration, silent bool) error {
+	d := deliveryOf(msg)
+	if e.twoStepHandler(msg).sharesStep() { // each transaction restarts this handler, so shutdown need not wait
+		e.admission.wait(d)
 	}
-	c.admission.yieldOn(e, c.standby)
-	defer c.admission.yieldOn(e, nil)
+	e.admission.yieldOn(d, e.sub.standby)
+	defer e.admission.yieldOn(d, nil)
 	ctx := msg.Context()
 	clock.Sleep(ctx, pause)
-	for silent && ctx.Err() == nil { // a route that drops packets begins no outage
+	for silent && ctx.Err() == nil { // dropped packets do not count as an outage, so await would not block
 		select {
 		case <-time.After(time.Second):
-			silent = c.Database.Silent(ctx)
+			silent = e.database.probe.Silent(ctx)
 		case <-ctx.Done():
 		}
 	}
-	return cmp.Or(context.Cause(ctx), c.awaitDatabase(ctx))
+	return cmp.Or(context.Cause(ctx), e.database.await(ctx))
 }
 
-// callFirst is [consumer.call] for a first step. If it succeeds, its time is measured with that of the
-// second step.
-func (c *consumer) callFirst(ctx context.Context, msg *message.Message) error {
+// callFirstStep is [invoker.call] for a first step. If it succeeds, its duration is added to that of
+// the second step.
+func (in *invoker) callFirstStep(ctx context.Context, msg *message.Message) error {
 	state, eventType, began := consume.Of(msg), typeOf(msg), time.Now()
 	stopping.NoteFirstStep(ctx, stopping.Calling)
 	defer func() {
@@ -156,38 +169,38 @@ func (c *consumer) callFirst(ctx context.Context, msg *message.Message) error {
 			return
 		}
 		stopping.NoteFirstStep(ctx, stopping.NotCalled)
-		if c.meters != nil {
-			c.meters.Called(ctx, eventType, time.Since(began), false)
+		if in.meters != nil {
+			in.meters.Called(ctx, eventType, time.Since(began), false)
 		}
 	}()
-	e, err := c.decode(ctx, msg)
+	e, err := in.decode(ctx, msg)
 	if err != nil {
 		return err
 	}
-	c.rate.use(msg)
-	result, err := c.Handlers[eventType].first(ctx, e)
+	in.rate.use(msg)
+	value, err := in.sub.Handlers[eventType].first(ctx, e)
 	if err == nil {
-		state.Called = &consume.Called{Result: result, Took: time.Since(began)}
+		state.Called = &consume.Called{Result: value, Took: time.Since(began)}
 	}
 	return err
 }
 
-// firstStepsTook returns the time of the longest first step of these events, or zero.
-func (c *consumer) firstStepsTook(msgs []*message.Message) (longest time.Duration) {
-	if c.results == nil {
+// longestFirstStep returns the duration of the longest first step of these events, or zero.
+func (in *invoker) longestFirstStep(msgs []*message.Message) (longest time.Duration) {
+	if !in.hasTwoSteps {
 		return 0
 	}
 	for _, msg := range msgs {
-		longest = max(longest, calledIn(msg.Context()).Time())
+		longest = max(longest, firstStepResult(msg.Context()).Time())
 	}
 	return longest
 }
 
-// keepsResult reports whether the next delivery gets the result of the first step after err. If the
-// second step has an error of its own, it may have refused the result, and needs a new one.
+// keepsResult reports whether the next delivery reuses the result of the first step after err. It
+// does not after an error of the second step itself, which may have rejected the result.
 func keepsResult(ctx context.Context, err error, state *consume.State) bool {
-	trouble := dialect.TroubleOf(err)
-	noAnswer := trouble == dialect.Unreachable || trouble == dialect.Unanswered || errors.Is(err, context.DeadlineExceeded)
+	class := dialect.TroubleOf(err)
+	noAnswer := class == dialect.Unreachable || class == dialect.Unanswered || errors.Is(err, context.DeadlineExceeded)
 	switch {
 	case err == nil:
 		return false
@@ -204,10 +217,10 @@ func keepsResult(ctx context.Context, err error, state *consume.State) bool {
 	}
 }
 
-// tryOnceMore decides after an error that the database or the result may have caused. No list can
-// tell these apart: MariaDB has one state for both kinds, and extensions of PostgreSQL call a wrong
-// value an internal error. But a wrong result fails each time. So a result gets one more attempt,
-// unless that is the event's last chance for a new one.
+// tryOnceMore handles an error that either the database or the result may have caused. Error codes
+// cannot tell these apart: MariaDB uses one SQLSTATE for both, and PostgreSQL extensions report an
+// invalid value as an internal error. But an invalid result fails every time, so it is tried once
+// more, unless that would use up the event's last chance for a new result.
 func tryOnceMore(state *consume.State) bool {
 	failedBefore := state.Called.Suspect
 	state.Called.Suspect = true
@@ -215,14 +228,14 @@ func tryOnceMore(state *consume.State) bool {
 	return !failedBefore && !nextIsLast
 }
 
-// results keeps the results of first steps between two deliveries of their events. It is limited,
-// because another process may finish an event.
-type results struct {
+// resultCache keeps the results of first steps between deliveries. It is bounded, because another
+// process may finish an event.
+type resultCache struct {
 	mu   sync.Mutex
 	kept *recent.Map[resultKey, *consume.Called]
 }
 
-// resultKey has the generation, because an event that an operator repeats needs a new call. It has
+// resultKey includes the generation, because an event that an operator repeats needs a new call, and
 // the partition key, because events with different keys may share an ID.
 type resultKey struct {
 	consume.Key
@@ -233,26 +246,26 @@ func resultKeyOf(msg *message.Message) resultKey {
 	return resultKey{consume.KeyOf(msg), msg.Metadata[header.Generation], transport.EventKey(msg)}
 }
 
-// newResults has room for ten failures of all events that are in flight.
-func newResults(inFlight int) *results {
-	return &results{kept: recent.New[resultKey, *consume.Called](24*time.Hour, max(10*inFlight, 1000))}
+// newResultCache returns a cache with room for ten times the events that can be in flight.
+func newResultCache(inFlight int) *resultCache {
+	return &resultCache{kept: recent.New[resultKey, *consume.Called](24*time.Hour, max(10*inFlight, 1000))}
 }
 
-func (r *results) keep(k resultKey, called *consume.Called) {
+func (r *resultCache) keep(k resultKey, called *consume.Called) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	called.Kept = true
 	r.kept.Put(k, called)
 }
 
-func (r *results) has(k resultKey) bool {
+func (r *resultCache) has(k resultKey) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return r.kept.Get(k) != nil
 }
 
 // take removes and returns the result of an event, or returns nil.
-func (r *results) take(k resultKey) *consume.Called {
+func (r *resultCache) take(k resultKey) *consume.Called {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	kept := r.kept.Get(k)

@@ -11,8 +11,6 @@ import (
 	"github.com/seambus/seambus/middleware"
 )
 
-// This file says where dead letters go, whether they block their keys, and which of them this process can read.
-
 // DeadLetterTopic returns the topic for a subscription's dead letters if the bus has no inbox.
 func DeadLetterTopic(topic, group string) string { return topic + "_" + group + "_dead" }
 
@@ -21,28 +19,28 @@ func (h *Host) deadLetters(s *Subscription) event.DeadLetters {
 	case s.OwnLetters():
 		return s.Settings.DeadLetters
 	case s.Settings.Inbox != nil:
-		return inboxLetters{s}
+		return inboxDeadLetters{s}
 	default:
 		return middleware.PublishDeadLetters(h.config.Publisher, DeadLetterTopic(s.Topic.Name(), s.Group))
 	}
 }
 
-// inboxLetters stores the dead letters of a subscription in its inbox.
-type inboxLetters struct{ sub *Subscription }
+// inboxDeadLetters stores the dead letters of a subscription in its inbox.
+type inboxDeadLetters struct{ sub *Subscription }
 
-func (l inboxLetters) Put(ctx context.Context, letter *event.DeadLetter) error {
-	return l.sub.Attached.Letters(l.sub.holds(letter.Message, letter.Key)).Put(ctx, letter)
+func (l inboxDeadLetters) Put(ctx context.Context, letter *event.DeadLetter) error {
+	return l.sub.Attached.Letters(l.sub.blocksKey(letter.Message, letter.Key)).Put(ctx, letter)
 }
 
-// HoldsKeys reports whether the dead letters of the subscription hold their keys.
+// HoldsKeys reports whether the subscription's dead letters block later events with the same key.
 func (s *Subscription) HoldsKeys() bool {
 	o := &s.Settings
 	return o.Holds || !o.Passes && !o.AnyOrder && !o.Unversioned && o.Inbox != nil && !s.OwnLetters()
 }
 
-// holds reports whether the dead letter of msg holds its key. By default the tick of a schedule does not,
-// because one failed night would stop all later ones. A message without a key never does.
-func (s *Subscription) holds(msg *message.Message, key string) bool {
+// blocksKey is HoldsKeys for one message. By default, a schedule's tick does not block its key, because
+// one failed run would stop all later ones. A message without a key never does.
+func (s *Subscription) blocksKey(msg *message.Message, key string) bool {
 	return key != metadata.SharedKey && (s.Settings.Holds || s.HoldsKeys() && msg.Metadata[header.Schedule] == "")
 }
 
