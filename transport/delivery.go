@@ -35,7 +35,8 @@ type Delivery struct {
 	// waited in an outbox.
 	Published time.Time
 	// Full is true if the transport has stopped reading the partition until some of its messages are
-	// finished. During an outage, a bus then moves waiting events into its inbox.
+	// finished. A bus then moves the backlog of a slow key, or events that wait during an outage, into
+	// its inbox.
 	Full bool
 
 	delay atomic.Int64

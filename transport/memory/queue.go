@@ -96,9 +96,13 @@ func (c directClaim) expire(sub *delivery.Subscription) {
 }
 
 func (c directClaim) Message(d *transport.Delivery) *message.Message {
-	d.Full = c.Item.queue.held() >= c.Item.queue.cfg.buffer
+	d.Full = c.Item.queue.cfg.isFull(c.Item.queue.held())
 	return c.Item.message(d, c.Item.deliveries, -1)
 }
+
+// isFull reports whether a group with this many messages blocks publishers. It allows for some slack,
+// because a blocked publisher may not yet have replaced the message that was just acknowledged.
+func (c *config) isFull(held int) bool { return held >= c.buffer-c.buffer/100 }
 
 func (c directClaim) Begin() bool { return true }
 

@@ -351,7 +351,7 @@ func (c claim) Message(d *transport.Delivery) *message.Message {
 	c.Item.deliveries++
 	d.Key, d.Partition, d.Deliveries = c.Key, -1, c.Item.deliveries
 	d.RandomID, d.IDChanged, d.Published = c.Item.randomID, c.Item.idChanged, c.Item.published
-	d.Full = c.session.lanes.Len() >= prefetch
+	d.Full = c.session.lanes.Len() >= prefetch-prefetch/100 // the replacements for the latest acks are still on their way
 	msg := message.NewMessage(c.Item.msg.UUID, c.payload)
 	msg.Metadata = maps.Clone(c.Item.msg.Metadata)
 	return msg
