@@ -422,7 +422,7 @@ WHERE h.grp = $1 AND h.topic = $2 AND h.state = 'held'
 // key are not counted.
 func (s *Lanes) HeldKeys(ctx context.Context, group string, limit int) (n int, err error) {
 	err = s.Row(ctx, s.db, `SELECT count(*) FROM (SELECT 1 AS one FROM seambus_held
-WHERE grp = $1 AND partition_key <> '' AND substr(partition_key, 1, 1) <> $3`+unlessShortRetry+` LIMIT $4) n`,
+WHERE grp = $1 AND partition_key <> '' AND substr(partition_key, 1, 1) <> $3`+unlessShortRetry+unlessDraining+` LIMIT $4) n`,
 		group, shortRetry.Microseconds(), lanePrefix, limit).Scan(&n)
 	return n, err
 }
@@ -435,7 +435,7 @@ func (s *Lanes) HeldKeysOf(ctx context.Context) (groups map[string]int, err erro
 		var n int
 		defer func() { groups[group] = n }()
 		return rows.Scan(&group, &n)
-	}, `SELECT grp, count(*) FROM seambus_held WHERE partition_key <> '' AND substr(partition_key, 1, 1) <> $1`+unlessShortRetry+` GROUP BY grp`,
+	}, `SELECT grp, count(*) FROM seambus_held WHERE partition_key <> '' AND substr(partition_key, 1, 1) <> $1`+unlessShortRetry+unlessDraining+` GROUP BY grp`,
 		lanePrefix, shortRetry.Microseconds())
 	return groups, err
 }
@@ -515,3 +515,6 @@ const (
   AND EXISTS (SELECT 1 FROM seambus_parked p {index seambus_parked_key} WHERE p.partition_key = seambus_held.partition_key
     AND p.grp = seambus_held.grp AND p.topic = seambus_held.topic AND p.waiting IS NOT NULL))`
 )
+
+// Nor does a key count while a process works through its backlog, such as that of a slow key.
+var unlessDraining = ` AND NOT (state = 'replay' AND up_to <> 0 AND not_before > {now} AND coalesce((SELECT state` + blocksRow + firstInLane + `), '') = 'held')`
