@@ -26,6 +26,7 @@ type History struct {
 	Disturbances []Disturbance
 	Cuts         []Cut
 	Isolations   []Isolation
+	SlowKeys     []SlowKey
 	Shutdowns    []Shutdown
 	Comparisons  []Comparison
 	Traces       []Trace
