@@ -1,6 +1,6 @@
 - promise: A copy, a stale event and an event behind a held key cause no call.
   file: bus/internal/dispatch/steps.go
-  old: if state.Called == nil && c.Settings.Inbox != nil {
+  old: 'if state.Called == nil && e.sub.Settings.Inbox != nil {'
   new: if false {
   package: bus
   test: TestCopiesStaleAndHeldEventsCauseNoCallOnEachDatabase/sqlite
@@ -14,7 +14,7 @@
 
 - promise: If only the database fails after a call, the process does not call again.
   file: bus/internal/dispatch/steps.go
-  old: c.results.keep(key, state.Called)
+  old: 'e.results.keep(key, state.Called)'
   new: _ = key
   package: bus
   test: TestOnlyAnErrorOfTheSecondStepItselfRepeatsTheCall
@@ -27,9 +27,9 @@
   test: TestOnlyAnErrorOfTheSecondStepItselfRepeatsTheCall
 
 - promise: A redrive begins with a new call.
-  file: bus/internal/dispatch/deliver.go
-  old: c.results.take(resultKeyOf(msg))
-  new: _ = msg
+  file: bus/internal/dispatch/settle.go
+  old: 's.results.take(resultKeyOf(d.msg))'
+  new: '_ = d'
   package: bus
   test: TestRedriveBeginsWithANewCall
 
@@ -49,15 +49,15 @@
   level: all
 
 - promise: A stop lets the second step follow a call that has begun.
-  file: bus/internal/dispatch/deliver.go
-  old: if calledIn(ctx) == nil || shares {
+  file: bus/internal/dispatch/execute.go
+  old: 'if sharesStep || firstStepResult(ctx) == nil {'
   new: if true {
   package: bus
   test: TestStopWaitsForBothStepsAndCancelsACallAtItsDeadline
 
 - promise: A rate limit counts calls.
   file: bus/internal/dispatch/steps.go
-  old: c.rate.use(msg)
+  old: 'in.rate.use(msg)'
   new: _ = msg
   package: bus
   test: TestRateLimitCountsEachCallOnce

@@ -22,8 +22,8 @@
 
 - promise: A call that meets its timeout names the setting.
   file: bus/internal/dispatch/invoke.go
-  old: 'defer c.nameTimeout(ctx, limited, &err)'
-  new: '_ = c'
+  old: 'defer explainTimeout(ctx, limited, timeout, &err)'
+  new: '_ = in'
   package: bus
   test: TestCallThatMeetsItsTimeoutNamesTheSetting
 

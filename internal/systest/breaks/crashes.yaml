@@ -1,34 +1,34 @@
 - promise: The last call of an event that may kill the process runs alone.
-  file: bus/internal/dispatch/crashes.go
-  old: 'w.marks.Crashes == maxCrashes-1'
+  file: bus/internal/dispatch/crashloop/tracker.go
+  old: 'c.marks.Crashes == maxCrashes-1'
   new: 'false'
   package: bus
   test: TestLastCallAfterCrashesRunsAlone
 
 - promise: A kill after the signal to stop is no crash of an event.
-  file: bus/internal/dispatch/crashes.go
-  old: 'context.AfterFunc(w.c.host.running,'
+  file: bus/internal/dispatch/crashloop/tracker.go
+  old: 'context.AfterFunc(t.running,'
   new: 'context.AfterFunc(context.TODO(),'
   package: bus
   test: TestKillAfterARequestToStopIsNoCrashOfAnEvent
 
 - promise: An event from after a crash costs no further statement.
-  file: bus/internal/dispatch/runs.go
-  old: '!at.After(*crashed)'
+  file: bus/internal/dispatch/crashloop/detector.go
+  old: '!recorded.After(*crash)'
   new: 'true'
   package: bus
   test: TestEventsCostStatementsOnlyForAWhileAfterACrash
 
 - promise: A stop does not look like a crash.
-  file: bus/internal/dispatch/runs.go
-  old: '_ = r.store.Forget(ctx, id)'
+  file: bus/internal/dispatch/crashloop/detector.go
+  old: '_ = d.store.Forget(ctx, id)'
   new: '_ = ctx'
   package: bus
   test: TestEventsCostStatementsOnlyForAWhileAfterACrash
 
 - promise: Replicas find an event that kills them in turn.
-  file: bus/internal/dispatch/crashes.go
-  old: 'w.marks.Crashes >= maxCrashes'
+  file: bus/internal/dispatch/crashloop/tracker.go
+  old: 'c.marks.Crashes >= maxCrashes'
   new: 'false'
   package: bus
   test: TestEventThatKillsReplicasInTurnBecomesADeadLetter

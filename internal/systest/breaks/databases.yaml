@@ -127,16 +127,16 @@
   level: all
 
 - promise: Health shows an event that a frozen process has locked, also if its batch does not wait for the lock.
-  file: bus/internal/dispatch/deliver.go
-  old: if c.locks.stays(k, v.Cause) {
+  file: bus/internal/dispatch/health.go
+  old: 'if h.staysLocked(d.attempt.Key, v.Cause) {'
   new: if false {
   package: bus
   test: TestEventThatStaysLockedShowsInHealthAfter15Seconds
 
 - promise: Health shows a locked event also between two tries that are far apart.
-  file: bus/internal/dispatch/deliver.go
-  old: c.stall.Blocked(v.Cause, v.Delay)
-  new: c.stall.Blocked(v.Cause, 0)
+  file: bus/internal/dispatch/health.go
+  old: 'h.stall.Blocked(v.Cause, v.Delay)'
+  new: 'h.stall.Blocked(v.Cause, 0)'
   package: bus
   test: TestEventThatStaysLockedShowsInHealthAfter15Seconds
 

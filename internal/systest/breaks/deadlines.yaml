@@ -69,9 +69,9 @@
   test: TestCountOfOwnEventsDoesNotShowThatTheLagCanBeRead
 
 - promise: Ignored events count as the progress for which a deadline waits.
-  file: bus/internal/dispatch/deliver.go
-  old: 'c.Delivered != nil && envErr == nil'
-  new: 'c.Delivered != nil && envErr == nil && !c.ignores(msg, env)'
+  file: bus/internal/dispatch/filters.go
+  old: 'err == nil && !d.replayed() {'
+  new: 'err == nil && !d.replayed() && !sub.ignores(d.msg, env) {'
   package: saga
   test: TestDeadlineRunsOnATopicThatIsBusyWithIgnoredEvents
 

@@ -6,9 +6,9 @@
   test: TestEachResultHasOneVerdict
 
 - promise: An event that cannot be handled is kept as a dead letter.
-  file: bus/internal/dispatch/deliver.go
-  old: return c.giveUp(msg, a, v)
-  new: return nil
+  file: bus/internal/dispatch/pipeline.go
+  old: 'return c.settler.deadLetter(d, v)'
+  new: 'return ack(consume.Skipped)'
   package: bus
   test: TestDeadLettersAreParkedBesideTheInbox
 
@@ -20,35 +20,35 @@
   test: TestFailedAttemptIsRepeatedBeforeLaterEventsOfItsKey
 
 - promise: An event is not acknowledged before its dead letter is written.
-  file: bus/internal/dispatch/deliver.go
+  file: bus/internal/dispatch/settle.go
   old: 'v.Delay, v.Cause = consume.PutPause, fmt.Errorf("bus: %w", err)'
-  new: v.Cause = nil
+  new: 'return ack(fmt.Sprint(consume.Dead))'
   package: bus
   test: TestDeadLetterStoredLateHasTheOriginalError
 
 - promise: An event that a middleware drops has the outcome skipped.
-  file: bus/internal/dispatch/deliver.go
-  old: state.Outcome = consume.Skipped // it remains
-  new: state.Outcome = consume.Handled // it remains
+  file: bus/internal/dispatch/consumer.go
+  old: 'state.Outcome = consume.Skipped // remains'
+  new: 'state.Outcome = consume.Handled // remains'
   package: bus
   test: TestNothingIsAcknowledgedWithoutAReason
 
 - promise: A failing event costs the other events of its batch no attempt.
-  file: bus/internal/dispatch/gatherer.go
+  file: bus/internal/dispatch/batching/split.go
   old: 'case err == nil, len(batch) == 1:'
   new: 'case err == nil, len(batch) >= 1:'
   package: bus
   test: TestOneEventOfABatchCostsNoOtherAnAttempt
 
 - promise: An event that the group ignores is acknowledged with the outcome ignored.
-  file: bus/internal/dispatch/deliver.go
-  old: envErr == nil && c.ignores(msg, env) {
-  new: false && envErr == nil && c.ignores(msg, env) {
+  file: bus/internal/dispatch/filters.go
+  old: 'err == nil && sub.ignores(d.msg, env) {'
+  new: 'false && err == nil && sub.ignores(d.msg, env) {'
   package: bus
   test: TestNothingIsAcknowledgedWithoutAReason
 
 - promise: A delayed event is acknowledged only if the inbox has stored it.
-  file: bus/internal/dispatch/deliver.go
+  file: bus/internal/dispatch/settle.go
   old: if !parked {
   new: if !parked && err == nil {
   package: bus
@@ -56,7 +56,7 @@
 
 - promise: A rate limit counts a retry that repeats only the second step.
   file: bus/internal/dispatch/invoke.go
-  old: c.rate.useForKept(msgs)
+  old: 'in.rate.useForKeptResults(msgs)'
   new: _ = msgs
   package: bus
   test: TestRateLimitCountsEachAttemptWithTwoStepsOnce

@@ -1,7 +1,7 @@
 - promise: status shows the failures of events that wait on the broker.
-  file: bus/internal/dispatch/state.go
-  old: s.monitor.Retrying.Note(envelopeOf(msg), v)
-  new: _ = msg
+  file: bus/internal/dispatch/health.go
+  old: 'h.monitor.Retrying.Note(envelopeOf(d.msg), v)'
+  new: '_ = d'
   package: internal/ops/status
   test: TestFailuresOfEachKindOfHandlerAreReported
 
@@ -13,9 +13,9 @@
   test: TestABadReleaseIsCriticalAfterSixSecondsAndItsFixEndsTheProblem/a_delay_on_purpose
 
 - promise: A retry that succeeds at once costs no statement.
-  file: bus/internal/dispatch/state.go
-  old: s.monitor.Retrying.Forget(k.Source, k.ID)
-  new: _ = k
+  file: bus/internal/dispatch/health.go
+  old: 'h.monitor.Retrying.Forget(d.attempt.Key.Source, d.attempt.Key.ID)'
+  new: '_ = d'
   package: internal/ops/status
   test: TestARetryThatSucceedsIsNotReported
 

@@ -41,9 +41,9 @@
   test: TestEventsWaitInOrderWhileACodecOrDecoderIsUnavailable
 
 - promise: A middleware cannot acknowledge an event before its handler has run.
-  file: bus/internal/dispatch/host.go
-  old: "deliver = c.deliverStandIn"
-  new: "deliver = c.deliver"
+  file: bus/internal/dispatch/standin.go
+  old: 'if len(chains) == 0 {'
+  new: 'if true {'
   package: internal/systest/doctest
   test: TestEachMiddlewareOfWatermillDoesWhatItsTableSays
 
@@ -76,8 +76,8 @@
   test: TestFirstEventGetsTheNewerOneThatItNeeds
 
 - promise: Without order, the calls in an outage do not grow with the waiting events.
-  file: bus/internal/dispatch/outage.go
-  old: if c.unordered && key != "" {
+  file: bus/internal/dispatch/breaker.go
+  old: 'if b.unordered && key != "" {'
   new: if false {
   package: transport/pubsub
   test: TestCallsInAnOutageDoNotGrowWithTheEventsInTheInbox
@@ -92,8 +92,8 @@
 
 - promise: A key keeps its order if a middleware passes on a copy.
   file: bus/internal/dispatch/middleware.go
-  old: 'c.deliveryOf(env); original != nil'
-  new: 'c.deliveryOf(env); false'
+  old: 'c.contextOf(env); original != nil'
+  new: 'c.contextOf(env); false'
   package: bus
   test: TestKeyKeepsItsOrderIfAMiddlewarePassesOnACopyWithoutAContext
 

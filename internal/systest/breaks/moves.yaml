@@ -14,8 +14,8 @@
 
 - promise: A plain handler gets only revoke_grace when its partition moves.
   file: bus/internal/dispatch/admission.go
-  old: 'e.calls = twoSteps'
-  new: 'e.calls = true'
+  old: 'd.scope.inTwoSteps = twoSteps'
+  new: 'd.scope.inTwoSteps = true'
   package: transport/sqllog
   test: TestMoveCancelsAHandlerAfterItsGrace
 

@@ -34,23 +34,23 @@
   test: TestPingThatWasCutOffSaysThatItWasLate
 
 - promise: Health shows a batch that hangs before its parts have been tried.
-  file: bus/internal/dispatch/gatherer.go
-  old: g.c.watchHang(began, conceal(cause, msgs...))
+  file: bus/internal/dispatch/batches.go
+  old: 'e.health.recordTimeout(time.Since(began), redact(cause, msgs...))'
   new: _ = cause
   package: bus
   test: TestBatchThatHangsShowsInHealthBeforeItsEventsFail
 
 - promise: Health does not call the wait of a batch for its rate limit a hang.
-  file: bus/internal/dispatch/gatherer.go
-  old: "*entered = time.Now()"
-  new: _ = entered
+  file: bus/internal/dispatch/batches.go
+  old: 'began = time.Now()'
+  new: '_ = began'
   package: bus
   test: TestWaitOfABatchForItsRateLimitIsNoHang
 
 - promise: Health does not call the wait of an event for its batch a hang.
-  file: bus/internal/dispatch/deliver.go
-  old: if !state.Alone { // its batch
-  new: if false { // its batch
+  file: bus/internal/dispatch/execute.go
+  old: 'if d.batched {'
+  new: 'if false {'
   package: bus
   test: TestWaitOfABatchForItsRateLimitIsNoHang
 

@@ -57,8 +57,8 @@
 
 - promise: On a real broker, a first step is not repeated after the database was cut.
   file: bus/internal/dispatch/steps.go
-  old: err := transact(msg)
-  new: err := transact(msg); if err != nil { state.Called = nil; return err }
+  old: 'mayWait := state.Called != nil &&'
+  new: 'if err != nil { state.Called = nil; return err }; mayWait := state.Called != nil &&'
   package: internal/systest/scenarios
   test: TestCallsHoldNoConnection/NATS
   level: all

@@ -1,7 +1,7 @@
 - promise: An inner middleware cannot acknowledge an event before its handler has run.
   file: bus/internal/dispatch/host.go
-  old: "c.outer != nil || c.inner != nil"
-  new: "c.outer != nil"
+  old: 'c.executor.outer, c.executor.invoker.inner)'
+  new: 'c.executor.outer)'
   package: bus
   test: TestAckOfAnInnerMiddlewareAloneLosesNoEvent
 

@@ -6,8 +6,8 @@
   test: TestVersionOfAnEventFromBeforeTheHistoryMakesNoEventStale
 
 - promise: A stop does not wait for the other events of a batch whose handler has named a failed one.
-  file: bus/internal/dispatch/gatherer.go
-  old: g.waitAgain(others)
-  new: g.waitAgain(nil)
+  file: bus/internal/dispatch/batching/split.go
+  old: 'c.readmit(others)'
+  new: 'c.readmit(nil)'
   package: bus
   test: TestAShutdownDoesNotWaitForTheRestOfAFailedBatch

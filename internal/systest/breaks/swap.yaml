@@ -69,9 +69,9 @@
   test: TestManyLostEventsWaitAtMostAMinute
 
 - promise: During a change of broker, an event that ends without its id is not tried again from the other broker.
-  file: bus/internal/dispatch/deliver.go
-  old: c.move.NoteEnded(msg)
-  new: _ = msg
+  file: bus/internal/dispatch/consumer.go
+  old: 'c.migration.NoteEnded(d.msg)'
+  new: '_ = d'
   package: transport/route
   test: TestEventsWithoutAnIDAreEndedOnceAndDelayNoOther
 

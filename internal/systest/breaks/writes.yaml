@@ -1,6 +1,6 @@
 - promise: If one event of a shared batch fails, the handler is not called again for the others.
   file: bus/internal/dispatch/sharing.go
-  old: "case !lacksResult(msg):"
+  old: 'case !needsFirstStep(msg):'
   new: "case false:"
   package: bus/pgxbus
   test: TestFailureCostsOnlyItsOwnEventAnAttemptAndACall/cache_statement/a_failed_statement
@@ -15,17 +15,17 @@
   level: all
 
 - promise: A lone event does not wait for a shared batch.
-  file: bus/internal/dispatch/sharing.go
-  old: "return g.eager && g.running == 0 &&"
-  new: "return false && g.running == 0 &&"
+  file: bus/internal/dispatch/batching/collector.go
+  old: 'return c.config.SharedStep && c.running == 0 &&'
+  new: 'return false && c.running == 0 &&'
   package: bus/pgxbus
   test: TestLoneEventDoesNotWaitAndOthersShareATransaction
   accept: hang
   level: all
 
 - promise: The concurrency limits the calls of a shared batch.
-  file: bus/internal/dispatch/calls.go
-  old: "if len(l.waiting) > 0 || !l.free(1) {"
+  file: bus/internal/dispatch/concurrency/limiter.go
+  old: 'if len(l.waiters) > 0 || !l.available(1) {'
   new: "if false {"
   package: bus/pgxbus
   test: TestConcurrencyLimitsTheCalls
@@ -33,8 +33,8 @@
 
 - promise: Slow calls do not keep the transaction of a shared batch open.
   file: bus/internal/dispatch/sharing.go
-  old: "if time.Since(began) > callsFor {"
-  new: "if time.Since(began) > 1000*callsFor {"
+  old: 'if time.Since(began) > startStepsFor {'
+  new: 'if time.Since(began) > 1000*startStepsFor {'
   package: bus/pgxbus
   test: TestSlowCallsDoNotKeepOneTransactionOpen
   level: all
