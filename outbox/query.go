@@ -116,6 +116,9 @@ type Row struct {
 	// NotBefore, LastAttempt and Published are zero if the row has no such time. For a discarded
 	// row, Published is the time when it was discarded.
 	NotBefore, LastAttempt, Published time.Time
+	// Scheduled is when [Outbox.RecordAt] stored the event, and Due is its due time. Both are zero for
+	// other events. Once the event is due, Recorded is the time at which a relay queued it.
+	Scheduled, Due time.Time
 }
 
 // Rows returns the rows that match f in the order they were recorded. Type, Cause and Until are not
