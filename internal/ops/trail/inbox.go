@@ -77,6 +77,7 @@ func place(group string) string { return "group " + group }
 func (r *inboxReader) parked(ctx context.Context, p *inbox.Parked) error {
 	e := r.event(p.Topic, p.ID)
 	e.learn(p.Type, p.Key, p.Source, cause(p.Message.Metadata))
+	e.parked, e.sequence = p.Time, cmp.Or(e.sequence, p.Sequence)
 	r.failures(e, p.Group, p.History)
 	e.records[groupIn{r.in, p.Group}] = p.State
 	if IsErased(p.State, p.Class) {

@@ -1,6 +1,7 @@
 package trail
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"strings"
@@ -41,7 +42,11 @@ func (e *Event) recorded(row *outbox.Row, audit []outbox.Note, step Step) {
 	if e.facts.Erased {
 		e.facts.Row = row.Error
 	}
-	step.Time, step.What = row.Recorded, Recorded
+	e.sequence = row.Sequence
+	if step.Time, step.What = row.Recorded, Recorded; !row.Due.IsZero() {
+		step.Time, step.Text = cmp.Or(row.Scheduled, row.Recorded), "scheduled for "+row.Due.UTC().Format(time.RFC3339)
+		e.queued = row.Recorded
+	}
 	for _, n := range audit {
 		if n.Action == "run" && n.Rows > 0 {
 			step.Text = n.Chosen + " was run " + by(n.By, n.Why)
@@ -94,6 +99,9 @@ func standing(row *outbox.Row) (at time.Time, what, text string) {
 	switch row.State {
 	case outbox.StatePublished:
 		text = "after " + round(row.Published.Sub(row.Recorded))
+		if !row.Due.IsZero() {
+			text = round(row.Published.Sub(row.Due)) + " after its scheduled time"
+		}
 		if row.Generation > 0 {
 			text = "again: " + count(row.Generation, "replay")
 		}

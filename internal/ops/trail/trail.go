@@ -73,7 +73,10 @@ type Event struct {
 	Steps   []Step   `json:"steps"`
 	Caused  []*Event `json:"caused,omitempty"`
 
-	seen     time.Time // the earliest step
+	seen     time.Time // the earliest step, except that a scheduled event counts from when it was queued
+	queued   time.Time // when a relay moved a scheduled event to the outbox
+	parked   time.Time // in an inbox; not every parked event has a step with a time
+	sequence int64     // in the outbox, or otherwise in an inbox; orders events with the same time
 	complete bool      // all steps are known
 	facts    fate.Event
 	origins  []origin
@@ -194,7 +197,7 @@ func Of(ctx context.Context, services []fleet.Service, ids []string) ([]*Event, 
 	return s.sorted(), err
 }
 
-// ByKey returns the latest events of a partition key, oldest first. If topic is empty, it returns
+// ByKey returns the latest [MaxEvents] events of a partition key, oldest first. If topic is empty, it returns
 // those of all topics.
 func ByKey(ctx context.Context, services []fleet.Service, key, topic string) (r Result, err error) {
 	s := newSearch(services, Scope{})
@@ -206,7 +209,8 @@ func ByKey(ctx context.Context, services []fleet.Service, key, topic string) (r 
 		return r, err
 	}
 	r.Events = slices.DeleteFunc(s.sorted(), func(e *Event) bool { return e.Key != key || topic != "" && e.Topic != topic })
-	r.Cut = s.cut
+	// Older events come from only some of the tables, so they would leave gaps in the history.
+	r.Events, r.Cut = r.Events[max(len(r.Events)-MaxEvents, 0):], len(r.Events) > MaxEvents
 	return r, nil
 }
 
@@ -234,7 +238,7 @@ func (s *search) find(ctx context.Context, ids ...string) error {
 		slices.SortStableFunc(e.Steps, func(a, b Step) int {
 			return cmp.Or(cmp.Compare(timeless(a), timeless(b)), a.order().Compare(b.order()))
 		})
-		e.seen, e.complete = e.Steps[0].Time, true
+		e.seen, e.complete = cmp.Or(e.queued, e.Steps[0].Time, e.parked), true
 	}
 	return nil
 }
@@ -258,7 +262,7 @@ func (s *search) sorted() []*Event {
 
 func sortEvents(all []*Event) {
 	slices.SortFunc(all, func(a, b *Event) int {
-		return cmp.Or(a.seen.Compare(b.seen), strings.Compare(a.Topic, b.Topic), strings.Compare(a.ID, b.ID))
+		return cmp.Or(a.seen.Compare(b.seen), strings.Compare(a.Topic, b.Topic), cmp.Compare(a.sequence, b.sequence), strings.Compare(a.ID, b.ID))
 	})
 }
 
