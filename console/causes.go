@@ -25,11 +25,14 @@ type causeList struct {
 
 // dead shows the dead letters grouped by cause, the largest cause first.
 func (c *console) dead(q *request) error {
+	services, err := q.listed()
+	if err != nil {
+		return err
+	}
 	var lists []causeList
-	_, one := q.Form["s"]
-	for i := range c.services {
-		s := &c.services[i]
-		if s.Inbox == nil || one && s.Name != q.FormValue("s") {
+	for i := range services {
+		s := &services[i]
+		if s.Inbox == nil {
 			continue
 		}
 		list := causeList{Service: s, Later: q.FormValue("after") != ""}

@@ -36,6 +36,12 @@ func (q *request) choice(seal string) (_ *choice, err error) {
 	if ch.Action != "redrive" && ch.Action != "discard" || !ch.Decided {
 		return nil, wrong("Choose redrive or discard, for dead letters or stale events.")
 	}
+	if ch.Edited {
+		return nil, errEdited
+	}
+	if ch.choices() == 0 {
+		return nil, wrong("Nothing is selected. Select individual %[1]ss, or choose all %[1]ss.", ch.Noun)
+	}
 	if ch.Found, err = ch.read(q.Context(), seal); err == nil && len(ch.Found.Sequences) == 0 {
 		err = missing("These events are no longer %ss. They have been redriven or discarded already.", ch.Noun)
 	}
@@ -57,10 +63,10 @@ type confirmPage struct {
 
 	Again bool // the letters have changed since an earlier confirmation
 
-	Count          int // of the chosen letters
-	Errors, Causes tallies
-	Rows           []letterRow // the first letters
-	Behind         int         // events that wait for the letters
+	Count  int // of the chosen letters
+	Errors tallies
+	Rows   []letterRow // the first letters
+	Behind int         // events that wait for the letters
 
 	Trial     progress       // of the first letters
 	Overtaken int            // refused letters of the trial whose key has a later event that was handled
@@ -93,7 +99,7 @@ func (c *console) showConfirmation(q *request, status int) error {
 		return err
 	}
 	p := &confirmPage{choice: ch, Again: status == http.StatusConflict, Count: len(ch.Found.Sequences)}
-	p.Errors, p.Causes = largest(ch.Found.Errors, p.Count), largest(ch.Found.Causes, p.Count)
+	p.Errors = errorTallies(&ch.Found)
 	if p.Rows, err = ch.rows(q.Context(), ch.Found.Filter, shownLetters); err != nil {
 		return err
 	}
@@ -160,7 +166,7 @@ func (c *console) act(q *request) error {
 	} else if err != nil {
 		return err
 	}
-	j := &job{eventKind: ch.eventKind, Service: ch.Service.Name, inbox: ch.Service.Inbox.Inbox, Action: ch.Action, Total: len(ch.Found.Sequences), By: q.user.Name, Why: why}
+	j := &job{eventKind: ch.eventKind, Service: ch.Service.Name, inbox: ch.Service.Inbox, Action: ch.Action, Total: len(ch.Found.Sequences), By: q.user.Name, Why: why}
 	c.jobs.start(j, ch, rate)
 	return q.redirect("job?id=" + url.QueryEscape(j.ID))
 }

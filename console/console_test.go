@@ -102,6 +102,13 @@ func form(page string) url.Values {
 	return v
 }
 
+// formForAll returns the form of a list in which the user has chosen all events.
+func formForAll(page string) url.Values {
+	v := form(page)
+	v.Set("all", "1")
+	return v
+}
+
 // firstCause returns the page of the first cause.
 func (s *site) firstCause() string {
 	s.t.Helper()
@@ -118,6 +125,9 @@ func (s *site) order(page string, fields url.Values) string {
 	choice := form(page)
 	for name, values := range fields {
 		choice[name] = values
+	}
+	if !choice.Has("n") && !choice.Has("first") {
+		choice.Set("all", "1")
 	}
 	return s.finish(withReason(s.get(http.StatusOK, "confirm?"+choice.Encode())))
 }
@@ -205,7 +215,7 @@ func TestFirstAndSelectedLettersOnly(t *testing.T) {
 	}
 	s.has(s.order(s.firstCause(), url.Values{"first": {"2"}, "action": {"redrive"}}), "Done: 2 of 2 dead letters ")
 	page := s.firstCause()
-	ticks := regexp.MustCompile(`name="n" value="(\d+)"`).FindAllStringSubmatch(page, -1)
+	ticks := regexp.MustCompile(`name="n:[^"]+" value="(\d+)"`).FindAllStringSubmatch(page, -1)
 	if len(ticks) != 4 {
 		t.Fatalf("%d letters on the page, want 4", len(ticks))
 	}
@@ -226,12 +236,12 @@ func TestTickedLettersAreChosen(t *testing.T) {
 	if strings.Contains(page, `href="key?key="`) {
 		t.Error("letters without a key have an empty link")
 	}
-	tick := regexp.MustCompile(`name="n" value="(\d+)"`).FindStringSubmatch(page)[1]
+	tick := regexp.MustCompile(`name="n:[^"]+" value="(\d+)"`).FindStringSubmatch(page)[1]
 	choice := form(page)
 	for name, value := range map[string]string{"first": "2", "n": tick, "action": "discard"} {
 		choice.Set(name, value)
 	}
-	s.has(s.get(http.StatusBadRequest, "confirm?"+choice.Encode()), "Choose one of the two")
+	s.has(s.get(http.StatusBadRequest, "confirm?"+choice.Encode()), "Choose only one")
 	s.has(s.order(page, url.Values{"n": {tick}, "action": {"discard"}}), "Done: 1 of 1 dead letter discarded")
 	if n := s.Dead(); n != 2 {
 		t.Errorf("%d dead letters are left, want 2", n)
@@ -247,7 +257,7 @@ func TestRedriveShowsWhatHappenedToTheEvents(t *testing.T) {
 	if _, err := s.Inbox.Pause(t.Context(), inbox.Pause{Group: "shipping", Topic: "orders", By: "bob", Why: "the depot moves"}); err != nil {
 		t.Fatal(err)
 	}
-	choice := form(s.firstCause())
+	choice := formForAll(s.firstCause())
 	choice.Set("action", "redrive")
 	confirmed := form(s.get(http.StatusOK, "confirm?"+choice.Encode()))
 	s.has(s.get(http.StatusOK, "confirm?"+choice.Encode()), "paused it", "the depot moves", "wait until it is resumed")
@@ -262,7 +272,11 @@ func TestRedriveShowsWhatHappenedToTheEvents(t *testing.T) {
 		t.Fatal(err)
 	}
 	s.has(s.get(http.StatusOK, link), "1 handled, 1 failed again, 0 still waiting")
-	s.has(s.do(http.StatusNotFound, http.MethodPost, "act", confirmed), "no longer dead letters") // the same form again
+	if again := s.follow(confirmed); again != link {
+		t.Errorf("the same form leads to %s, and then to %s", link, again)
+	}
+	confirmed.Set("submission", "of another tab")
+	s.has(s.do(http.StatusNotFound, http.MethodPost, "act", confirmed), "no longer dead letters")
 }
 
 func TestRedrivenEventSaysWhichDeadLetterComesFirst(t *testing.T) {
@@ -313,7 +327,7 @@ func TestRedriveKeepsItsRateAndCanBeStopped(t *testing.T) {
 		for n := range 5 {
 			s.Die(fmt.Sprint("a", n), fmt.Sprint(n), "no warehouse")
 		}
-		choice := form(s.firstCause())
+		choice := formForAll(s.firstCause())
 		choice.Set("action", "redrive")
 		confirmed := form(s.get(http.StatusOK, "confirm?"+choice.Encode()))
 		confirmed.Set("why", "to try")
@@ -336,7 +350,7 @@ func TestReadingAndChangingAreSeparateRights(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
 	s.Die("a", "1", "no warehouse")
-	order := form(s.firstCause())
+	order := formForAll(s.firstCause())
 	order.Set("action", "discard")
 	order.Set("why", "because")
 	order.Set("rate", "10")
@@ -364,7 +378,7 @@ func TestRequestsFromOtherSitesChangeNothing(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
 	s.Die("a", "1", "no warehouse")
-	order := form(s.firstCause())
+	order := formForAll(s.firstCause())
 	order.Set("action", "discard")
 	order.Set("why", "because")
 	order.Set("rate", "10")

@@ -145,7 +145,7 @@ func TestEachNameOfAGroupLinksToItsPage(t *testing.T) {
 	}
 	link := regexp.MustCompile(`<a class="group" href="([^"]+)">` + regexp.QuoteMeta(html.EscapeString(name)) + `</a>`)
 	for _, address := range []string{
-		"./", "dead", "cause?id=" + s.causeOf("a"), "confirm?action=redrive&upto=9&cause=" + s.causeOf("a"), "event?id=a", "key?key=1", "waiting", "stale",
+		"./", "dead", "cause?id=" + s.causeOf("a"), "confirm?action=redrive&all=1&upto=9&cause=" + s.causeOf("a"), "event?id=a", "key?key=1", "waiting", "stale",
 		"audit", "verify", "search?q=a", "search?q=warehouse",
 	} {
 		page := s.get(http.StatusOK, address)
@@ -166,7 +166,7 @@ func TestButtonCountsOnlyTheLettersThatItRedrives(t *testing.T) {
 	s.Die("b", "2", "no warehouse")
 	s.Die("c", "3", "no warehouse")
 	s.overtake("2")
-	choice := form(s.firstCause())
+	choice := formForAll(s.firstCause())
 	choice.Set("action", "redrive")
 	s.has(s.get(http.StatusOK, "confirm?"+choice.Encode()), `id="count">2 dead letters<`, "<button>Redrive 2 dead letters<", "Redrive 3 dead letters, also out of order")
 	choice.Set("action", "discard")
@@ -186,7 +186,7 @@ func TestButtonSaysUpToIfNotAllLettersWereTried(t *testing.T) {
 	for n := range 201 {
 		s.Die(fmt.Sprint("a", n), fmt.Sprint(n), "no warehouse")
 	}
-	choice := form(s.firstCause())
+	choice := formForAll(s.firstCause())
 	choice.Set("action", "redrive")
 	s.has(s.get(http.StatusOK, "confirm?"+choice.Encode()), "<button>Redrive up to 201 dead letters<")
 }

@@ -40,7 +40,7 @@ func (c *console) job(q *request) error {
 		return missing("The console no longer knows this redrive or discard. The audit log shows what was changed.")
 	}
 	p := jobPage{job: j, Now: j.progress()}
-	if j.Action == "redrive" {
+	if j.Action == "redrive" && q.canRead(j.inbox) {
 		var err error
 		if p.After, err = c.after(q.Context(), j, p.Now.Letters); err != nil {
 			return err
@@ -50,7 +50,7 @@ func (c *console) job(q *request) error {
 	switch waits := p.After != nil && p.After.Waiting > 0; {
 	case p.Now.Running, waits && time.Since(p.Now.Ended) < watchedClosely:
 		refresh = 1
-	case waits:
+	case waits, len(q.outages) > 0:
 		refresh = 5
 	}
 	return q.renderAgain(http.StatusOK, "job", map[string]string{"redrive": "Redrive", "discard": "Discard"}[j.Action], p, refresh)

@@ -1,6 +1,7 @@
 package console
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"errors"
@@ -9,6 +10,7 @@ import (
 	"time"
 
 	"github.com/seambus/seambus/inbox"
+	"github.com/seambus/seambus/internal/ops/fleet"
 	"github.com/seambus/seambus/internal/store/inboxstore"
 )
 
@@ -35,7 +37,7 @@ type job struct {
 	Total   int
 	By, Why string
 	Began   time.Time
-	inbox   *inbox.Inbox
+	inbox   *fleet.Inbox
 
 	cancel context.CancelFunc
 	ended  chan struct{}
@@ -110,16 +112,14 @@ func (j *job) run(ctx context.Context, ch *choice, rate int64) error {
 		if errors.Is(err, inbox.ErrNotParked) { // another operator was faster
 			err = nil
 		}
+		redriven, readErr := j.redriven(ctx, ch, letters, out.Done)
 		j.change(func(p *progress) {
 			if p.add(out); err == nil {
 				p.Gone += len(letters) - out.Done - len(out.Refused)
 			}
-			// An outcome does not say which letters were done, and a stale event gets a new number.
-			if out.Done == len(letters) && ch.Filter.State == inbox.StateDead {
-				p.Letters = append(p.Letters, letters[:min(len(letters), maxTrial-len(p.Letters))]...)
-			}
+			p.Letters = append(p.Letters, redriven[:min(len(redriven), maxTrial-len(p.Letters))]...)
 		})
-		if err != nil {
+		if err := cmp.Or(err, readErr); err != nil {
 			return err
 		}
 		if out.Done == 0 {
@@ -132,6 +132,23 @@ func (j *job) run(ctx context.Context, ch *choice, rate int64) error {
 		}
 	}
 	return nil
+}
+
+// redriven returns those dead letters of a step whose outcome the job's page follows. Stale events
+// cannot be followed, because a redrive renumbers them.
+func (j *job) redriven(ctx context.Context, ch *choice, letters []int64, done int) ([]int64, error) {
+	switch {
+	case done == 0, j.Action != "redrive", ch.Filter.State != inbox.StateDead, len(j.progress().Letters) == maxTrial:
+		return nil, nil
+	case done == len(letters):
+		return letters, nil
+	}
+	// The filter excludes dead letters that have failed again, so only the refused ones still match.
+	refused, err := j.inbox.Select(ctx, ch.Found.Filter.Only(letters...), "")
+	if err != nil {
+		return nil, err
+	}
+	return slices.DeleteFunc(slices.Clone(letters), func(n int64) bool { return slices.Contains(refused.Sequences, n) }), nil
 }
 
 func (p *progress) add(out inbox.Outcome) {
@@ -168,7 +185,7 @@ func (c *console) stop(q *request) error {
 	if j == nil {
 		return missing("The console no longer knows this redrive or discard.")
 	}
-	j.change(func(p *progress) { p.Stopped = p.Running })
+	j.change(func(p *progress) { p.Stopped = p.Stopped || p.Running })
 	j.cancel()
 	<-j.ended
 	return q.redirect("job?id=" + j.ID)

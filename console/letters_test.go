@@ -70,7 +70,7 @@ func TestWrongSelectionIsRefused(t *testing.T) {
 	s := newSite(t)
 	s.Die("a", "1", "no warehouse")
 	for query, want := range map[string]string{
-		"since=yesterday": "since: &#34;yesterday&#34; is neither", "first=0": "Leave it empty", "error=%00": "zero byte", "state=gone": "want dead",
+		"since=yesterday": "since: &#34;yesterday&#34; is neither", "first=0": "want a number from 1", "error=%00": "zero byte", "state=gone": "want dead",
 		"n=": "not the number", "state=held": "for dead letters or stale events",
 	} {
 		s.has(s.get(http.StatusBadRequest, "confirm?action=discard&"+query), want)
@@ -87,7 +87,7 @@ func TestOrderTakesWhatItsConfirmationShowed(t *testing.T) {
 	s.Wait("held", "1")
 	s.Die("b", "2", "no warehouse")
 	s.Die("c", "3", "no warehouse")
-	page := s.get(http.StatusOK, "confirm?action=discard")
+	page := s.get(http.StatusOK, "confirm?action=discard&all=1")
 	s.has(page, `id="count">3 dead letters<`, "shipping</a> on orders", `href="event?id=c"`, "1 event behind them will be unblocked")
 
 	_, err := s.Inbox.Redrive(t.Context(), inbox.Order{Filter: inbox.Filter{ID: "c"}, By: "bob", Why: "test"})
@@ -130,9 +130,9 @@ func TestListHasANextPageOnlyIfALetterIsThere(t *testing.T) {
 	s.lacks(s.firstCause(), "Next page", "Previous page")
 	s.has(s.get(http.StatusOK, "letters?from=50"), "1 to 50 of 50 dead letters")
 	s.Die("last", "", "no warehouse")
-	s.has(s.firstCause(), `value="50">Next page`)
+	s.has(s.firstCause(), `value="50" aria-label="Next page"`)
 	s.has(s.get(http.StatusOK, "letters?show=1&upto=50"), "1 to 50 of 51 dead letters")
-	s.has(s.get(http.StatusOK, "letters?from=50"), "51 to 51 of 51 dead letters", `value="0">Previous page`, `href="event?id=last"`)
+	s.has(s.get(http.StatusOK, "letters?from=50"), "51 to 51 of 51 dead letters", `value="0" aria-label="Previous page"`, `href="event?id=last"`)
 }
 
 func TestStaleEventsAreRedrivenByTheirVersionsOrDiscarded(t *testing.T) {
@@ -142,7 +142,7 @@ func TestStaleEventsAreRedrivenByTheirVersionsOrDiscarded(t *testing.T) {
 		s.Deliver(event.Envelope{ID: fmt.Sprint("v", v), PartitionKey: "1", Version: v, HasVersion: true})
 	}
 	s.has(s.order(s.get(http.StatusOK, "event?id=v2"), url.Values{"action": {"discard"}}), "Done: 1 of 1 stale event discarded")
-	s.has(s.get(http.StatusOK, "confirm?action=redrive&state=stale"), "Redrive 2 stale events", "may overwrite newer data")
+	s.has(s.get(http.StatusOK, "confirm?action=redrive&state=stale&all=1"), "Redrive 2 stale events", "may overwrite newer data")
 	s.has(s.get(http.StatusBadRequest, "confirm?action=redrive&state=stale&first=1"), "lowest versions")
 	s.has(s.order(s.get(http.StatusOK, "stale"), url.Values{"action": {"redrive"}}), "Done: 2 of 2 stale events")
 	s.wantIDs(inbox.StateApplying, "v1 v3")

@@ -1,6 +1,7 @@
 package console
 
 import (
+	"crypto/rand"
 	"crypto/sha256"
 	"embed"
 	"encoding/hex"
@@ -36,7 +37,7 @@ func parse(traces trail.TraceURL) map[string]*template.Template {
 var functions = template.FuncMap{
 	"ago": ago, "due": due, "number": number, "bounded": bounded, "visible": visible, "span": span, "tone": tone, "count": count,
 	"groupAt": groupAt, "groupURL": groupURL, "pauseIn": pauseIn, "retention": retention,
-	"steps": shownSteps, "stateTone": stateTone,
+	"steps": shownSteps, "stateTone": stateTone, "random": rand.Text, "keyField": keyField,
 	"problem": label.Problem, "answer": label.Answer, "reason": label.Reason, "step": label.Step, "instance": label.Instance,
 	"boundedRows": func(n int64) string { return bounded(int(n)) },
 	"letters":     func(n int) string { return plural(n, "dead letter") },

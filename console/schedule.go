@@ -7,7 +7,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/seambus/seambus/internal/ops/fleet"
 	"github.com/seambus/seambus/internal/ops/schedules"
 )
 
@@ -26,7 +25,7 @@ func (q *request) chosenSchedule() (*schedules.Schedule, error) {
 	if err != nil {
 		return nil, err
 	}
-	all, err := schedules.All(q.Context(), []fleet.Service{*service})
+	all, err := schedules.All(q.Context(), q.reachable(*service))
 	if err != nil {
 		return nil, err
 	}
@@ -35,7 +34,7 @@ func (q *request) chosenSchedule() (*schedules.Schedule, error) {
 	})
 	found, err := schedules.Named(all, q.FormValue("name"))
 	if err != nil {
-		return nil, missing("The outbox has %v", err)
+		return nil, q.notFound("The outbox has %v", err)
 	}
 	return &found[0], nil
 }
@@ -45,7 +44,7 @@ func (c *console) schedule(q *request) (err error) {
 	if p.Schedule, err = q.chosenSchedule(); err != nil {
 		return err
 	}
-	if p.History, err = p.Latest(q.Context(), c.services); err != nil {
+	if p.History, err = p.Latest(q.Context(), q.services()); err != nil {
 		return err
 	}
 	p.Waits = slices.ContainsFunc(p.Occurrences, func(o schedules.Occurrence) bool { return o.Waits })

@@ -25,6 +25,7 @@ func TestScheduleShowsItsEventsAndRunsOnce(t *testing.T) {
 	s.has(s.do(http.StatusBadRequest, http.MethodPost, "run", order), "Enter a reason")
 	order.Set("why", "<b>prices")
 	s.has(s.do(http.StatusOK, http.MethodPost, "run", order), "by ada: &lt;b&gt;prices", "Waiting for a process")
+	order.Del("submission") // as if another console had served the first request
 	s.has(s.do(http.StatusOK, http.MethodPost, "run", order), "already requested")
 	id := start()
 	s.has(s.get(http.StatusOK, "audit"), "&lt;b&gt;prices", "nightly-report")

@@ -19,11 +19,15 @@ func (c *console) scheduled(q *request) error {
 	if err != nil {
 		return err
 	}
+	services, err := q.listed()
+	if err != nil {
+		return err
+	}
 	var lists []scheduledList
-	for _, s := range c.services {
+	for _, s := range services {
 		for _, box := range s.Outboxes {
 			list := scheduledList{Service: s.Name, Outbox: box.Name()}
-			if q.Form.Has("of") && (s.Name != q.FormValue("s") || box.Name() != q.FormValue("of")) {
+			if q.Form.Has("of") && box.Name() != q.FormValue("of") {
 				continue
 			}
 			if list.Events, err = box.Rows(q.Context(), outbox.Filter{State: outbox.StateScheduled, After: after, Limit: lettersPerPage}); err != nil {

@@ -29,7 +29,8 @@ const (
 
 // searchPage has everything that a text can mean.
 type searchPage struct {
-	Text string
+	Text     string
+	services []fleet.Service
 
 	WithID    []*trail.Event
 	OfKey     []*trail.Event // newest first
@@ -64,11 +65,11 @@ func (p *searchPage) foundExactly() bool { return len(p.WithID)+len(p.OfKey)+len
 
 // search looks for a text as an event's id, a key, a type, a part of an error, and a group's name.
 func (c *console) search(q *request) error {
-	p := &searchPage{Text: strings.TrimSpace(q.FormValue("q"))}
+	p := &searchPage{Text: strings.TrimSpace(q.FormValue("q")), services: q.services()}
 	err := p.find(q)
 	// Ids and keys are exact, but some tools show a UUID in capitals.
 	if lower := strings.ToLower(p.Text); err == nil && lower != p.Text && !p.foundExactly() && uuid.Validate(lower) == nil {
-		p = &searchPage{Text: lower}
+		p = &searchPage{Text: lower, services: p.services}
 		err = p.find(q)
 	}
 	if err != nil {
@@ -85,18 +86,18 @@ func (p *searchPage) find(q *request) error {
 }
 
 func (p *searchPage) findKey(q *request) error {
-	found, err := trail.ByKey(q.Context(), q.c.services, p.Text, "")
+	found, err := trail.ByKey(q.Context(), p.services, p.Text, "")
 	if err != nil {
 		return err
 	}
 	slices.Reverse(found.Events)
 	p.OfKey = found.Events[:min(len(found.Events), shownHits)]
-	p.Instances, err = q.c.instances(q, p.Text)
+	p.Instances, err = q.instances(p.services, p.Text)
 	return err
 }
 
 func (p *searchPage) findOthers(q *request) error {
-	found, err := trail.ByID(q.Context(), q.c.services, p.Text, trail.Scope{Within: 1}) // the page shows no caused events
+	found, err := trail.ByID(q.Context(), p.services, p.Text, trail.Scope{Within: 1}) // the page shows no caused events
 	if err != nil {
 		return err
 	}
@@ -104,8 +105,8 @@ func (p *searchPage) findOthers(q *request) error {
 	if report := q.c.watcher.Last(); report != nil {
 		p.findGroups(report)
 	}
-	for i := range q.c.services {
-		s := &q.c.services[i]
+	for i := range p.services {
+		s := &p.services[i]
 		if err := p.findInInbox(q.Context(), s); err != nil {
 			return err
 		}

@@ -42,5 +42,7 @@ func TestUsersWithTheRightMoveAWaitingEvent(t *testing.T) {
 	s.do(http.StatusOK, http.MethodPost, "move", order)
 	s.has(s.get(http.StatusOK, "event?id=a"), "Failed after 3 attempts")
 	s.has(s.get(http.StatusOK, "audit"), "try-now", "give-up", "ticket 812")
+	s.do(http.StatusOK, http.MethodPost, "move", order) // a double click
+	order.Set("submission", "of another tab")
 	s.has(s.do(http.StatusConflict, http.MethodPost, "move", order), "no longer waiting")
 }

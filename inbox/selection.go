@@ -42,6 +42,8 @@ type Tally struct {
 	Group string `json:"group,omitempty"`
 	Topic string `json:"topic,omitempty"`
 	Text  string `json:"text,omitempty"`
+	// Cause is the ID of a [Cause]. It is set only in [Selection].Causes.
+	Cause string `json:"cause,omitempty"`
 	Count int    `json:"count"`
 }
 
@@ -67,7 +69,7 @@ func (op *Operator) Select(ctx context.Context, f Filter, seal string) (Selectio
 		s.Sequences = append(s.Sequences, b.Sequence)
 		groups.add(b.Subscription, Tally{Group: b.Group, Topic: b.Topic})
 		reasons.add(b.Reason, Tally{Text: b.Reason})
-		causes.add(b.Cause, Tally{Text: b.Reason})
+		causes.add(b.Cause, Tally{Text: b.Reason, Cause: b.Cause})
 		if f.State == StateStale {
 			versions[b.Sequence] = b.StaleVersion
 		}
@@ -128,7 +130,7 @@ func (all tallies[K]) add(key K, first Tally) {
 
 func (all tallies[K]) largestFirst() []Tally {
 	return slices.SortedFunc(maps.Values(all), func(a, b Tally) int {
-		return cmp.Or(b.Count-a.Count, cmp.Compare(a.Group, b.Group), cmp.Compare(a.Topic, b.Topic), cmp.Compare(a.Text, b.Text))
+		return cmp.Or(b.Count-a.Count, cmp.Compare(a.Group, b.Group), cmp.Compare(a.Topic, b.Topic), cmp.Compare(a.Text, b.Text), cmp.Compare(a.Cause, b.Cause))
 	})
 }
 

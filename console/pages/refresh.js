@@ -27,13 +27,14 @@ function plan() {
 function identity(node) {
   if (node.nodeType !== Node.ELEMENT_NODE) return node.nodeName;
   const link = node.matches("tr, li, p") ? node.querySelector("a") : node;
-  const fields = node.matches("form") ? [...node.querySelectorAll("[type=hidden]")].map(field => field.value) : [];
+  const fields = node.matches("form") ? [...node.querySelectorAll("[type=hidden]:not([name=submission])")].map(field => field.value) : [];
   return JSON.stringify([node.nodeName, node.getAttribute("id"), node.getAttribute("action"), link?.getAttribute("href"), fields]);
 }
 
 // patch makes old equal to fresh.
 function patch(old, fresh) {
   if (old.isEqualNode(fresh)) return;
+  if (old.name === "submission") return; // both clicks of a double click must send the same token
   if (old.nodeType !== Node.ELEMENT_NODE) {
     old.data = fresh.data;
     return;

@@ -57,7 +57,7 @@ func TestConsoleShowsAnIncidentThatOperatorsCanEnd(t *testing.T) {
 	}
 	redrive := func(cause string) {
 		await.Success(t, "the console takes the order", func() error {
-			order := strings.TrimPrefix(html.UnescapeString(cause), "cause") + "&action=redrive"
+			order := strings.TrimPrefix(html.UnescapeString(cause), "cause") + "&action=redrive&all=1"
 			_, err := body(http.PostForm(address+"act"+order, url.Values{
 				"why": {"the depot is back"}, "rate": {"1000"}, "seal": {field(page("confirm"+order), "seal")},
 			}))

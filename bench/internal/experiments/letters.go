@@ -62,9 +62,9 @@ func redriveAmong(ctx context.Context, d *stand.Database, letters int) (frame.Sa
 		return nil, err
 	}
 	v := visit{pages: pages, sample: frame.Sample{}}
-	v.step(ctx, "confirmation of all", "/confirm?action=discard", fmt.Sprintf("%d,000 dead letters", letters/1000))
+	v.step(ctx, "confirmation of all", "/confirm?action=discard&all=1", fmt.Sprintf("%d,000 dead letters", letters/1000))
 	delete(v.sample, frame.Max) // that step is not narrowed
-	const narrowed = "cause=c&error=answered+503"
+	const narrowed = "cause=c&error=answered+503&all=1"
 	v.step(ctx, "causes", "/dead", "cause?")
 	v.step(ctx, "list", "/letters?cause=c", "1 to 50 of")
 	v.step(ctx, "narrowed list", "/letters?"+narrowed, "1 to 50 of 120 dead letters")

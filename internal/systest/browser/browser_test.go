@@ -43,6 +43,9 @@ func TestMain(m *testing.M) {
 // are not parallel: only one page can have the focus.
 var chromium = process{stop: func() {}}
 
+// otherHost is a name for loopback that the browser does not trust as it trusts localhost.
+const otherHost = "ops.example"
+
 type process struct {
 	ctx  context.Context // nil until it has started
 	stop func()
@@ -56,7 +59,8 @@ func (p *process) started(t *testing.T) context.Context {
 		return p.ctx
 	}
 	opts := append(chromedp.DefaultExecAllocatorOptions[:], chromedp.ExecPath(path), chromedp.NoSandbox,
-		chromedp.Flag("disable-background-networking", true), chromedp.WSURLReadTimeout(2*time.Minute))
+		chromedp.Flag("disable-background-networking", true), chromedp.Flag("host-resolver-rules", "MAP "+otherHost+" 127.0.0.1"),
+		chromedp.Flag("no-proxy-server", true), chromedp.WSURLReadTimeout(2*time.Minute))
 	allocator, free := chromedp.NewExecAllocator(context.Background(), opts...)
 	ctx, cancel := chromedp.NewContext(allocator)
 	stop := func() {

@@ -45,7 +45,7 @@ func TestBrowserRepairsAnIncident(t *testing.T) {
 			b.run(chromedp.Click(`tr.bad [data-label="Dead letters"] a`))
 			b.is("the cause is there", `document.querySelector(".causes .reason").textContent.includes("depot does not answer")`)
 			b.run(chromedp.Click(`.causes a`))
-			b.is("the letters are there", `document.querySelectorAll("input[type=checkbox]").length === 5`)
+			b.is("the letters are there", `document.querySelectorAll(".tick input").length === 5`)
 			b.is("nothing is wider than the screen", `document.documentElement.scrollWidth <= innerWidth`)
 
 			b.run(chromedp.SendKeys(`input[name=first]`, "1"), chromedp.Click(`button[value=redrive]`))
@@ -58,8 +58,8 @@ func TestBrowserRepairsAnIncident(t *testing.T) {
 			b.run(chromedp.Click(`main a[href=dead]`))
 			b.is("the others are there", `document.querySelector(".causes .count").textContent === "4"`)
 			b.run(chromedp.Click(`.causes a`))
-			b.is("the letters are there", `document.querySelectorAll("input[type=checkbox]").length === 4`)
-			b.run(chromedp.Click(`button[value=redrive]`))
+			b.is("the letters are there", `document.querySelectorAll(".tick input").length === 4`)
+			b.run(chromedp.Click(all), chromedp.Click(`button[value=redrive]`))
 			b.confirm("4 dead letters")
 			b.is("all are redriven", `document.getElementById("state").textContent.includes("Done: 4 of 4 dead letters")`)
 			if n := s.Dead(); n != 0 {

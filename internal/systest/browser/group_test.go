@@ -98,8 +98,8 @@ func TestBrowserFitsWordsIntoTheirColumns(t *testing.T) {
 	for _, link := range []string{
 		"", "subscription?group=shipping&topic=orders", "subscription?topic=orders&group=shippig", "dead", "cause?id=" + dead[0].Cause, "waiting", "scheduled", "stale", "sagas", "verify", "audit",
 		strings.Replace(consoletest.ScheduleLink, "s=&", "s=warehouse&", 1),
-		"letters?error=maps&since=2h", "letters?state=held", "letters?state=discarded", "confirm?state=stale&action=redrive",
-		"event?id=dead-0", "key?key=order-1", "search?q=order-1", "search?q=currency", "confirm?action=discard&upto=99&cause=" + dead[0].Cause,
+		"letters?error=maps&since=2h", "letters?state=held", "letters?state=discarded", "confirm?state=stale&action=redrive&all=1",
+		"event?id=dead-0", "key?key=order-1", "search?q=order-1", "search?q=currency", "confirm?action=discard&all=1&upto=99&cause=" + dead[0].Cause,
 	} {
 		b.run(chromedp.Navigate(s.URL + link))
 		check("page-" + regexp.MustCompile(`\W+`).ReplaceAllString(fmt.Sprintf("%.16s", link), "-"))
@@ -123,8 +123,7 @@ func (b *browser) resize(width, height int64) {
 // names a directory.
 func (b *browser) screenshots(name string) {
 	b.t.Helper()
-	dir := os.Getenv("SEAMBUS_TEST_SCREENSHOTS")
-	if dir == "" {
+	if os.Getenv("SEAMBUS_TEST_SCREENSHOTS") == "" {
 		return
 	}
 	for _, width := range []int64{390, 1280} {
@@ -137,10 +136,18 @@ func (b *browser) screenshots(name string) {
 				Features: []*emulation.MediaFeature{{Name: "prefers-color-scheme", Value: scheme}},
 			})
 			must(b.t, err)
-			picture, err := chromedp.Run(b.ctx, chromedp.CaptureScreenshot())
-			must(b.t, err)
-			must(b.t, os.WriteFile(filepath.Join(dir, fmt.Sprintf("%s-%d-%s.png", name, width, scheme)), picture, 0o600))
+			b.screenshot(fmt.Sprintf("%s-%d-%s", name, width, scheme))
 		}
+	}
+}
+
+// screenshot saves the visible part of the page, if SEAMBUS_TEST_SCREENSHOTS names a directory.
+func (b *browser) screenshot(name string) {
+	b.t.Helper()
+	if dir := os.Getenv("SEAMBUS_TEST_SCREENSHOTS"); dir != "" {
+		picture, err := chromedp.Run(b.ctx, chromedp.CaptureScreenshot())
+		must(b.t, err)
+		must(b.t, os.WriteFile(filepath.Join(dir, name+".png"), picture, 0o600))
 	}
 }
 

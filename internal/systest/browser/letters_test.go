@@ -69,7 +69,7 @@ func TestBrowserRedrivesOnlyTheLettersThatASearchHasFound(t *testing.T) {
 			b.shows(".found", "503")
 			b.run(chromedp.Click(`.found a[href^=cause]`))
 			b.shows(".position", "1 to 50 of 120 dead letters")
-			b.run(chromedp.Click(`button[value=redrive]`))
+			b.run(chromedp.Click(all), chromedp.Click(`button[value=redrive]`))
 			b.carryOut("120 dead letters")
 			wantIDs(t, s, inbox.StateDead, strings.Join(others, " "))
 		})
@@ -96,9 +96,6 @@ func TestBrowserRedrivesTheFirstLettersIfANumberIsTyped(t *testing.T) {
 
 func TestBrowserKeepsTicksAcrossPages(t *testing.T) {
 	s, b := withLetters(t, 55)
-	tick := func(id string) chromedp.Action[chromedp.Void] {
-		return chromedp.Click(`[aria-label="Event ` + id + `"]`)
-	}
 	b.run(tick("e1"), tick("e2"), tick("e3"), chromedp.Click(`.next`))
 	b.shows(".position", "51 to 55 of 55")
 	b.shows("#elsewhere", "3 dead letters selected")
@@ -123,18 +120,11 @@ func TestBrowserNamesTheLetterThatItDiscards(t *testing.T) {
 	wantIDs(t, s, inbox.StateDiscarded, "e1")
 }
 
-func TestBrowserFollowsAFieldThatWasFilledInButNotShown(t *testing.T) {
-	s, b := withLetters(t, 3)
-	b.run(chromedp.Click(`.narrowing summary`), chromedp.SendKeys(`.narrow [name=key]`, "1"), chromedp.Click(`button[value=discard]`))
-	b.carryOut("1 dead letter")
-	wantIDs(t, s, inbox.StateDead, "e0 e2")
-}
-
 func TestBrowserNarrowsAList(t *testing.T) {
 	s, b := withLetters(t, 3)
 	b.run(chromedp.Click(`.narrowing summary`), chromedp.SendKeys(`.narrow [name=key]`, "2"), chromedp.SendKeys(`.narrow [name=since]`, "1h\r"))
 	b.shows(".position", "1 to 1 of 1")
-	b.run(chromedp.Click(`button[value=discard]`))
+	b.run(chromedp.Click(all), chromedp.Click(`button[value=discard]`))
 	b.carryOut("1 dead letter")
 	wantIDs(t, s, inbox.StateDead, "e0 e1")
 }

@@ -23,7 +23,7 @@ func TestBrowserStopsARedriveWithTheKeyboardWhileThePageIsUpdated(t *testing.T) 
 	b := openConsole(t, 1280)
 	b.run(chromedp.Navigate(s.URL+"dead"), chromedp.Click(`.causes a`))
 	b.is("the letters are there", `document.querySelector("button[value=redrive]")`)
-	b.run(chromedp.Click(`button[value=redrive]`))
+	b.run(chromedp.Click(all), chromedp.Click(`button[value=redrive]`))
 	b.is("the confirmation is there", `document.querySelector("[name=rate]").value = "1"`)
 	b.confirm("150 dead letters")
 

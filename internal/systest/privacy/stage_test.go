@@ -189,7 +189,7 @@ func (s *stage) pages() string {
 	defer cancel()
 	h := must(console.Handler(ctx, []console.Service{{Outboxes: []*outbox.Operator{must(outbox.NewOperator(s.db))}, Inbox: s.Inbox()}},
 		console.WithUsers(func(*http.Request) console.User { return console.User{Reads: true, Payloads: true} })))
-	paths := []string{"", "dead", "audit", "stale", "waiting", "scheduled", "letters", "letters?state=held", "confirm?action=discard"}
+	paths := []string{"", "dead", "audit", "stale", "waiting", "scheduled", "letters", "letters?state=held", "confirm?action=discard&all=1"}
 	for _, id := range []string{"fine", "scheduled", "error", "held", "stale", "waiting"} {
 		paths = append(paths, "event?payload=1&id="+id)
 	}

@@ -125,6 +125,12 @@ func (s *Site) Serve() *Site {
 	return s
 }
 
+// Use wraps the site's handler. Call it before [Site.Serve].
+func (s *Site) Use(middleware func(http.Handler) http.Handler) *Site {
+	s.pages = middleware(s.pages)
+	return s
+}
+
 // AwaitBroker waits for the broker's first answer.
 func (s *Site) AwaitBroker() *Site {
 	s.tb.Helper()
