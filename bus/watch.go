@@ -109,10 +109,19 @@ func (s *subscription) checkForWatchers(opts []SubscribeOption) {
 type watching struct {
 	watchers []watch.Watcher
 	missed   []func(context.Context)
-	watched  *atomic.Bool // the watchers have run; clones share it
+	watched  *atomic.Bool                                       // the watchers have run; clones share it
+	tasks    []func(ctx context.Context, ready <-chan struct{}) // see RunWithWatchers
 }
 
 func (w *watching) copies() bool { return w.watchers != nil }
+
+// RunWithWatchers makes the bus run task for as long as the watchers of topic. ready is the channel
+// of [Bus.Ready] for the bus that is running, which may be a clone of b. Call it after [Watch].
+func (internals) RunWithWatchers(b *Bus, topic *event.Topic, task func(ctx context.Context, ready <-chan struct{})) {
+	Subscribe(b, topic, watchstore.Group(b.config.source), subscribeOption{apply: func(s *subscription) {
+		s.tasks = append(slices.Clip(s.tasks), task)
+	}})
+}
 
 // copyTimeout also bounds how long a frozen process keeps the copies of a topic locked.
 const copyTimeout = 10 * time.Second
@@ -175,6 +184,9 @@ func (b *execution) openFeeds(ctx context.Context, members []*member) (feeds *wa
 		})
 		if err != nil {
 			return nil, err
+		}
+		for _, task := range m.tasks {
+			feeds.AddTask(func(ctx context.Context) { task(ctx, b.ready) })
 		}
 		m.Copier, m.Settings.Middleware = dispatch.MessageHandler(feed.Copy), []message.HandlerMiddleware{feed.Guard}
 	}

@@ -31,6 +31,7 @@ const (
 	FindMissing
 	Identify
 	Broker
+	Stream // Follow waits for new messages instead of polling
 )
 
 // Can reports whether t has an ability. Call [Transport.For] first.
@@ -51,6 +52,7 @@ func (t Transport) Can(a Ability) bool {
 		Lag: is[transport.Lagger], Inspect: is[transport.Inspector], Peek: is[transport.Peeker], Ping: is[transport.Pinger],
 		Incidents: is[transport.Reporter], Retention: is[transport.Retainer], Names: is[transport.Namer],
 		FindMissing: is[transport.Finder], Identify: is[transport.Identifier], Broker: is[transport.InProcess],
+		Stream: is[follow.Follower], // the sql transport polls, and is only a follow.Hider
 	}[a](t)
 }
 

@@ -127,3 +127,9 @@ func (c *Cluster) WatermillPublisher() (message.Publisher, error) {
 		}),
 	}, watermill.NopLogger{})
 }
+
+// WatermillKeylessPublisher returns watermill-kafka's publisher for messages without a key, which it
+// spreads over the partitions.
+func (c *Cluster) WatermillKeylessPublisher() (message.Publisher, error) {
+	return wmkafka.NewPublisher(wmkafka.PublisherConfig{Brokers: c.Brokers, OverwriteSaramaConfig: c.careful()}, watermill.NopLogger{})
+}

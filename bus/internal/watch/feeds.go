@@ -63,6 +63,7 @@ type Feeds struct {
 	log       *slog.Logger
 	incidents func() []transport.Incident
 	all       []*Feed
+	tasks     []func(context.Context)
 	hints     *hint.Channel // nil if other processes only poll
 	running   sync.WaitGroup
 }
@@ -128,6 +129,9 @@ func (fs *Feeds) Add(ctx context.Context, t Topic) (f *Feed, err error) {
 	return f, nil
 }
 
+// AddTask makes Start run task alongside the watchers. task must return when its context is canceled.
+func (fs *Feeds) AddTask(task func(context.Context)) { fs.tasks = append(fs.tasks, task) }
+
 // Start runs the watchers until ctx ends.
 func (fs *Feeds) Start(ctx context.Context) {
 	if fs == nil {
@@ -135,6 +139,9 @@ func (fs *Feeds) Start(ctx context.Context) {
 	}
 	for _, f := range fs.all {
 		fs.running.Go(func() { f.read(ctx) })
+	}
+	for _, task := range fs.tasks {
+		fs.running.Go(func() { task(ctx) })
 	}
 	quiet.Await(ctx, fs.behind)
 	fs.running.Go(func() { fs.hints.Listen(ctx, hint.Source{}, fs.hinted) })

@@ -1,4 +1,4 @@
-// Package follow has the ability of a transport that `seambus tail` needs. Package broker asks for it.
+// Package follow has the ability of a transport that `seambus tail` and package rpc need. Package broker asks for it.
 package follow
 
 import (
