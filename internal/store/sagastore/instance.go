@@ -61,6 +61,8 @@ type Deadline struct {
 	Baggage     string `json:"baggage,omitempty"`
 
 	WatermillCorrelation string `json:"watermillCorrelation,omitempty"`
+	// Headers contains the event's propagated headers.
+	Headers map[string]string `json:"headers,omitempty"`
 }
 
 // Early is an event that waits for the start of its instance. If it was recorded after a deadline that
