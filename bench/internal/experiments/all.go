@@ -35,7 +35,6 @@ func All() []frame.Experiment {
 		plan(tenReplicas(), 2, 40),
 		plan(roundTrips(), 1, 1),
 		plan(watchLatency(), 3, 25),
-		plan(requestReply(), 3, 90),
 		plan(backlogSaga(), 5, 50),
 		plan(operatorCommands(), 9, 25),
 		plan(recoveryRedrive(), 3, 40),

@@ -206,7 +206,9 @@ func (w watermillCalls) subscribe(ctx context.Context, c *stand.Cluster) (_ mess
 	if w.shared { // no reply may be missed while the subscription starts
 		cfg.Consumer.Offsets.Initial = sarama.OffsetOldest
 	}
-	sub, err := wmkafka.NewSubscriber(wmkafka.SubscriberConfig{Brokers: c.Brokers, OverwriteSaramaConfig: cfg}, watermill.NopLogger{})
+	sub, err := wmkafka.NewSubscriber(wmkafka.SubscriberConfig{
+		Brokers: c.Brokers, OverwriteSaramaConfig: cfg, Unmarshaler: wmkafka.DefaultMarshaler{},
+	}, watermill.NopLogger{})
 	if err != nil {
 		return nil, nil, err
 	}

@@ -131,5 +131,7 @@ func (c *Cluster) WatermillPublisher() (message.Publisher, error) {
 // WatermillKeylessPublisher returns watermill-kafka's publisher for messages without a key, which it
 // spreads over the partitions.
 func (c *Cluster) WatermillKeylessPublisher() (message.Publisher, error) {
-	return wmkafka.NewPublisher(wmkafka.PublisherConfig{Brokers: c.Brokers, OverwriteSaramaConfig: c.careful()}, watermill.NopLogger{})
+	return wmkafka.NewPublisher(wmkafka.PublisherConfig{
+		Brokers: c.Brokers, OverwriteSaramaConfig: c.careful(), Marshaler: wmkafka.DefaultMarshaler{},
+	}, watermill.NopLogger{})
 }
