@@ -48,7 +48,7 @@ type OnDead int
 const (
 	// PassKey keeps handling later events with the same key. A redriven dead letter would then be
 	// handled out of order and could overwrite newer data, so the inbox refuses the redrive once a
-	// later event has been handled.
+	// later event has been handled. PassKey also releases the keys that earlier dead letters block.
 	PassKey OnDead = iota
 	// HoldKey stores later events with the same key in the inbox until the dead letter is redriven
 	// or discarded, and then handles them in order. Other keys are not affected, and a dead letter

@@ -17,6 +17,9 @@ const readerLength = 10
 // autoRedrive returns the loop that redrives the dead letters which a subscription can read.
 func (in *Inbox) autoRedrive(group, topic, reader string, t consume.Types) func(context.Context) {
 	sub := autoredrive.Subscription{Subscription: store.Subscription{Group: group, Topic: topic}, Reader: reader, Read: t.Read, AnyOrder: t.AnyOrder}
+	if t.Passes {
+		sub.Unblock = func(ctx context.Context) error { return in.unblockKeys(ctx, sub.Subscription) }
+	}
 	return func(ctx context.Context) { in.marks.Run(ctx, sub) }
 }
 

@@ -24,6 +24,9 @@ const (
 	readTimeout = 10 * time.Second
 	// maxRetryDelay limits the backoff for dead letters that could not be checked.
 	maxRetryDelay = 10 * time.Minute
+	// unblockInterval is how often [Subscription.Unblock] runs. Once would not be enough, because old
+	// replicas keep blocking keys until a rolling deployment is complete.
+	unblockInterval = time.Minute
 )
 
 // Subscription is one subscription in one process.
@@ -36,6 +39,9 @@ type Subscription struct {
 	Read consume.Read
 	// AnyOrder is true if the handlers accept the events of a key in any order.
 	AnyOrder bool
+	// Unblock, if not nil, releases the keys that dead letters block. It runs after a scan, because a
+	// dead letter can no longer be redriven in order once its key is released.
+	Unblock func(context.Context) error
 }
 
 // worker follows the marks of one subscription. Its memory does not grow with the number of unreadable
@@ -54,6 +60,8 @@ type worker struct {
 	unchecked  []inboxstore.Mark
 	retryAt    time.Time
 	retryDelay time.Duration
+
+	unblockAt time.Time
 }
 
 // Run redrives the dead letters that sub can read, at once and then every few seconds, until ctx is canceled.
@@ -71,7 +79,26 @@ func (p *Poller) Run(ctx context.Context, sub Subscription) {
 		if !p.cfg.Probe.WaitOut(ctx, err, nil) {
 			w.warn(ctx, err)
 		}
+		if w.Unblock != nil && !w.unblock(ctx) {
+			pending = true
+		}
 	}
+}
+
+// unblock calls Unblock if it is due, and reports whether it has succeeded.
+func (w *worker) unblock(ctx context.Context) bool {
+	if time.Now().Before(w.unblockAt) {
+		return false
+	}
+	err := w.Unblock(ctx)
+	if w.cfg.Probe.WaitOut(ctx, err, nil) || ctx.Err() != nil {
+		return false
+	}
+	w.unblockAt = time.Now().Add(unblockInterval)
+	if err != nil {
+		w.cfg.Log.Get().WarnContext(ctx, "blocked keys could not be released", "topic", w.Topic, "group", w.Group, "error", err)
+	}
+	return err == nil
 }
 
 // scan checks the marks that are new. It reports whether some marks are due later.
