@@ -132,7 +132,7 @@ func (r *replay) deliver(lease inboxstore.Lease, p *inboxstore.Parked, renew <-c
 	state := consume.Of(msg)
 	state.Parked = consume.Parked{
 		Sequence: p.Sequence, Revision: p.Revision, Source: p.Source, ID: p.ID,
-		Applying: p.State == string(inboxstore.StateApplying), Exempt: p.Exempt, Waiting: p.Waiting,
+		Applying: p.State == string(inboxstore.StateApplying), Exempt: p.Exempt, Waiting: p.Waiting, Keys: r.line.concurrent(),
 	}
 	out := r.out
 	taking := r.taking.Done()

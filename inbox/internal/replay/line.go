@@ -50,6 +50,13 @@ func (l *line) lease(n int) (limit, room int) {
 	return l.slots + l.ahead, max(l.slots+l.ahead-l.leased, 0)
 }
 
+// concurrent returns how many keys can have an event in flight at the same time.
+func (l *line) concurrent() int {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return min(l.leased, l.slots)
+}
+
 // stepped adapts the limit to the duration of a step. It reports whether the limit has grown by enough
 // to lease more keys.
 func (l *line) stepped(took time.Duration) (grown bool) {

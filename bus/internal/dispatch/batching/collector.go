@@ -25,7 +25,7 @@ type collector struct {
 	mu        sync.Mutex
 	queue     []*item
 	timer     *time.Timer // fires after config.Wait
-	due       bool        // the timer has fired
+	due       bool        // the queue waits for no more events
 	running   int         // batches, not counting overdue ones
 	events    int         // in the queue and in running batches
 	lastLarge time.Time   // when the latest batch of at least largeBatch events started
@@ -63,6 +63,11 @@ func (c *collector) enqueue(it *item) {
 	c.events++
 	if len(c.queue) == 1 {
 		c.due, c.timer = false, time.AfterFunc(c.config.Wait, c.flush)
+	}
+	// The inbox replays a key's next event only after this one. So once the queue is as long as the
+	// number of replayed keys, waiting for more events would only slow down the replay.
+	if state := consume.From(it.msg.Context()); state != nil && state.Parked.Keys > 0 && len(c.queue) >= state.Parked.Keys {
+		c.due = true
 	}
 	c.startBatches()
 }
