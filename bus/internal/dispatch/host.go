@@ -62,6 +62,9 @@ func (h *Host) Start(s *Subscription, caps transport.Capabilities, migration *sw
 	s.breaker.Store(c.breaker)
 	deliver := withStandIn(c.deliver, c.executor.outer, c.executor.invoker.inner)
 	p := newPool(deliver, c.admission, s.waitWhilePaused, s.InFlight())
+	if c.slowKeys != nil {
+		c.slowKeys.inFlight = p.busy.Load
+	}
 	for _, run := range c.background {
 		p.wg.Go(run)
 	}

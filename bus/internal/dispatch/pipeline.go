@@ -32,6 +32,7 @@ func (c *consumer) buildStages() {
 		noteKeptResult(c.results),                      // only tells the transport that a first step is done
 		awaitDatabase(c.database),                      // blocks while the inbox's database is down
 		ackMigrated(c.migration),                       // duplicate: finished on the other broker
+		moveSlowKey(c.slowKeys, c.breaker, c.settler),  // delayed or held: the key's backlog blocks other keys
 		awaitBreaker(c.breaker, c.batchers, c.settler), // blocks, releases or parks during an outage
 	)
 	c.guards = usedGuards(
