@@ -14,8 +14,9 @@ import (
 // On PostgreSQL a deferred trigger numbers the events of a key in commit order. Copying tools leave it out,
 // imports disable it, and ALTER TABLE … OWNER TO can take the privileges from the owner of its function.
 
-// commitOrderStep installs the trigger, and can be repeated.
-const commitOrderStep = "0010_commit_order"
+// commitOrderSteps install the trigger and refine its condition. Apart from their [additions], they can
+// be repeated.
+var commitOrderSteps = []string{"0010_commit_order", "0013_at_commit"}
 
 // commitOrderState reads only catalogs, so it needs no privileges. Row-level security counts only if it
 // applies because the function's owner does not own the table.
@@ -55,10 +56,16 @@ func (d Schema) CheckCommitOrder(ctx context.Context, db *sql.DB, prefix string)
 	return fmt.Errorf("the trigger %[1]soutbox_renumber on %[1]soutbox %[2]s: as the owner of the table, %[3]w", prefix, problem, ErrSchema)
 }
 
-// repairCommitOrder repeats the step that installs the trigger, if the trigger does not work.
+// repairCommitOrder repeats the steps that install the trigger, if the trigger does not work.
 func (m migrator) repairCommitOrder(ctx context.Context) error {
-	i := slices.IndexFunc(m.steps, func(step Migration) bool { return step.Name == commitOrderStep })
-	if i < 0 || m.set != dialect.SetOutbox {
+	var repair []string
+	for _, step := range m.steps {
+		if slices.Contains(commitOrderSteps, step.Name) {
+			_, rest := additions(step)
+			repair = append(repair, rest...)
+		}
+	}
+	if len(repair) == 0 || m.set != dialect.SetOutbox {
 		return nil
 	}
 	problem := m.CheckCommitOrder(ctx, m.db, m.prefix)
@@ -66,7 +73,7 @@ func (m migrator) repairCommitOrder(ctx context.Context) error {
 		return problem
 	}
 	// The action names no step, because it would do nothing for one that is listed.
-	if err := m.perform(ctx, action{body: execute(statements(m.steps[i].SQL)...)}); err != nil {
+	if err := m.perform(ctx, action{body: execute(repair...)}); err != nil {
 		return fmt.Errorf("%w; the repair has failed: %w", problem, err)
 	}
 	return m.CheckCommitOrder(ctx, m.db, m.prefix)
