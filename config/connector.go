@@ -10,7 +10,11 @@ import (
 	"os"
 	"time"
 
+	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/stdlib"
+
 	"github.com/seambus/seambus/internal/db/mysqlpipe"
+	"github.com/seambus/seambus/internal/db/pgxpipe"
 )
 
 // logins are functions of libraries that this package does not import, so that only programs that
@@ -61,6 +65,13 @@ func (c *connector) connect(ctx context.Context) (driver.Conn, error) {
 		var cancel context.CancelFunc
 		ctx, cancel = context.WithTimeout(ctx, cmp.Or(max(limit, 0), connectTimeout))
 		defer cancel()
+	}
+	if _, isPgx := c.driver.(*stdlib.Driver); isPgx {
+		settings, err := pgx.ParseConfig(source)
+		if err != nil {
+			return nil, err
+		}
+		return stdlib.GetConnector(*settings, stdlib.OptionBeforeConnect(pgxpipe.Enable)).Connect(ctx)
 	}
 	withContext, ok := c.driver.(driver.DriverContext)
 	if !ok {

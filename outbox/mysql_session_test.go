@@ -57,7 +57,7 @@ func TestOnMySQLRecordIsInvisibleInTheSession(t *testing.T) {
 		`CREATE PROCEDURE warn() INSERT IGNORE INTO seen VALUES ('x')`, `CREATE PROCEDURE set_savepoint() SAVEPOINT hidden`)
 	for round := range 20 {
 		conn := sessionOn(t, d, round%2 == 0)
-		script := randomScript(rng)
+		script := randomScript(rng, sessionSteps, 25)
 		want := play(t, conn, script, func(*sql.Tx, int) {})
 		play(t, conn, script, func(tx *sql.Tx, n int) { run(t, tx, fmt.Sprintf(`INSERT INTO markers VALUES (%d)`, n)) })
 		wantEvents := observe(t, db, `SELECT n FROM markers ORDER BY n`)
@@ -75,9 +75,9 @@ func TestOnMySQLRecordIsInvisibleInTheSession(t *testing.T) {
 
 const recordStep = "Record"
 
-func randomScript(rng *rand.Rand) (script []string) {
-	for range 25 {
-		step := sessionSteps[rng.IntN(len(sessionSteps))]
+func randomScript(rng *rand.Rand, steps [][]string, length int) (script []string) {
+	for range length {
+		step := steps[rng.IntN(len(steps))]
 		for _, text := range step {
 			if rng.IntN(3) == 0 {
 				script = append(script, recordStep)

@@ -28,12 +28,9 @@ import (
 // credentials. max_idle has no effect. The URL may contain pgxpool parameters, but max_open and
 // max_lifetime take precedence. The stack closes the pools.
 //
-// The inbox sends BEGIN and an event's claim in one batch, unless the pool has a tracer. To reach
-// the pgx connection behind a sql.Conn, call the driver connection's Conn() *pgx.Conn method; the
-// driver connection is not a *stdlib.Conn.
-//
 // The adjust functions can change each pool's configuration before it opens, for example to set a
-// tracer. The user, password and TLS settings always come from the config file.
+// tracer. With a tracer, BEGIN and recorded events need their own round trips, so that they appear
+// in the traces. The user, password and TLS settings always come from the config file.
 func WithPools(adjust ...func(*pgxpool.Config)) config.Option {
 	return opener{Option: config.WithDrivers(), adjust: adjust}
 }
@@ -69,7 +66,7 @@ func (o opener) OpenPool(source string, current func(context.Context) (string, e
 	if err != nil {
 		return nil, nil, err
 	}
-	db := sql.OpenDB(pgxpipe.Wrap(stdlib.GetPoolConnector(p), settings.ConnConfig))
+	db := sql.OpenDB(stdlib.GetPoolConnector(p))
 	db.SetMaxIdleConns(0) // idle connections belong to the pool
 	outside := []stdlib.OptionOpenDB{stdlib.OptionBeforeConnect(settings.BeforeConnect)}
 	if settings.AfterConnect != nil {
@@ -99,10 +96,12 @@ func parseAgain(current func(context.Context) (string, error), parsed *pgx.ConnC
 		}
 		repeatChanges(parsed, c, fresh)
 		*c = *fresh
-		if next == nil {
-			return nil
+		if next != nil {
+			if err := next(ctx, c); err != nil {
+				return err
+			}
 		}
-		return next(ctx, c)
+		return pgxpipe.Enable(ctx, c)
 	}
 }
 

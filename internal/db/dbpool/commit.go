@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/seambus/seambus/internal/db/dialect"
+	"github.com/seambus/seambus/internal/db/pgxpipe"
 	"github.com/seambus/seambus/internal/flow/clock"
 )
 
@@ -41,11 +42,8 @@ func NoteCommitProgress(ctx context.Context) {
 	}
 }
 
-// commit runs a call that contains COMMIT. The caller has locked mu.
-func (t *Tx) commit(call func() error) error {
-	if t.Conn == nil {
-		return call()
-	}
+// watchedCommit runs a call that contains COMMIT. The caller has locked mu.
+func (t *Tx) watchedCommit(call func() error) error {
 	w := &t.watch
 	w.patience = max(t.pool.patience, t.idle)
 	w.running.Store(true)
@@ -59,30 +57,8 @@ func (t *Tx) commit(call func() error) error {
 	return err
 }
 
-// commitOnPgx is the call of commit on a connection of pgx.
-func (t *Tx) commitOnPgx() (err error) {
-	sent := false
-	_ = t.Conn.Raw(func(any) error { // database/sql closes rows on its own goroutine, but not during Raw
-		if sent = !t.pgx.wrapped && t.pgx.canCommit(); sent {
-			err = t.pgx.commit(t.ctx)
-			t.driver.over = t.pgx.isOver()
-		}
-		return nil
-	})
-	// A user's driver must see the COMMIT, and only database/sql can close rows that are still open.
-	if !sent {
-		t.watch.beyondCaller.Store(true)
-		return t.SQL.Commit()
-	}
-	_ = t.SQL.Commit() // only tells database/sql and pgx
-	return err
-}
-
 // commitResult returns what the caller learns about a COMMIT that has returned err.
 func (t *Tx) commitResult(err error) error {
-	if err == nil && t.pgx.Conn == nil && t.pool.dialect.Name() == dialect.Postgres {
-		err = t.own.Err() // the driver may have sent a cancel request, after which success proves nothing
-	}
 	switch {
 	case err == nil, !t.discard:
 		return err
@@ -118,15 +94,16 @@ func (t *Tx) watchCommit() {
 	running := t.watch.begin(t.ctx)
 	wanted, stop := context.WithCancel(running)
 	defer stop()
-	if t.pgx.Conn != nil && !t.watch.beyondCaller.Load() { // MySQL's driver commits whatever the context does
+	d, onPgx := t.driver.(*pgxTx)
+	if onPgx && !t.watch.beyondCaller.Load() { // MySQL's driver commits whatever the context does
 		defer context.AfterFunc(t.ctx, stop)()
 	}
 	t.awaitSilence(wanted)
 	switch {
 	case running.Err() != nil:
-	case t.pgx.Conn != nil:
+	case onPgx:
 		t.discard = true
-		t.pgx.stopWaiting()
+		d.conn.stopWaiting()
 	default:
 		t.interrupt()
 	}
@@ -155,9 +132,11 @@ func (t *Tx) awaitSilence(ctx context.Context) {
 
 // committingText finds the sessions whose COMMIT has run for $1 seconds. It needs no rights, because
 // each user sees its own sessions. It does not look for one session, because a pooler hides which
-// session a connection has. So another slow COMMIT may delay the end of a silent connection.
+// session a connection has. So another slow COMMIT may delay the end of a silent connection. The
+// statements that package pgxpipe sends with COMMIT count as a part of it.
 const committingText = `SELECT count(*) > 0 FROM
-{postgres pg_stat_activity WHERE datname = current_database() AND state = 'active' AND query ILIKE 'commit%'
+{postgres pg_stat_activity WHERE datname = current_database() AND state = 'active'
+  AND (query ILIKE 'commit%' OR query = '` + pgxpipe.RunTriggers + `' OR query LIKE 'INSERT INTO %at_commit%')
   AND date_part('epoch', clock_timestamp() - query_start) >= $1}
 {mysql information_schema.processlist WHERE db = database() AND info = 'COMMIT' AND time >= floor($1)}`
 
@@ -173,32 +152,4 @@ func (t *Tx) stillCommits(ctx context.Context, age time.Duration) (busy bool) {
 		_, busy = t.ctx.Deadline()
 	}
 	return busy
-}
-
-// driverContext is the context with which a transaction begins on pgx. It has the caller's values, and
-// does not end with the caller's context: database/sql would then roll back on its own goroutine, while
-// a handler may be using the connection. pgx's driver keeps the context for its Commit.
-type driverContext struct {
-	context.Context
-
-	over bool // COMMIT was sent, so the driver must not send it; see [pgxConn.commit]
-}
-
-// Deadline implements [context.Context].
-func (*driverContext) Deadline() (time.Time, bool) { return time.Time{}, false }
-
-// Done implements [context.Context].
-func (c *driverContext) Done() <-chan struct{} {
-	if c.over {
-		return ended.Done()
-	}
-	return nil
-}
-
-// Err implements [context.Context].
-func (c *driverContext) Err() error {
-	if c.over {
-		return ended.Err()
-	}
-	return nil
 }

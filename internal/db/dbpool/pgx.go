@@ -29,17 +29,13 @@ type pgxConn struct {
 // hasPgx is implemented by the connections of pgx's driver for database/sql.
 type hasPgx interface{ Conn() *pgx.Conn }
 
-// lateBeginner is implemented by the connections of package pgxpipe. They also send batches.
-type lateBeginner interface{ BeginWithNextStatement() }
-
 // pgxConnOf returns the connection of pgx behind a driver's connection.
 func pgxConnOf(raw any) pgxConn {
 	inner, ok := find[hasPgx, driver.Conn](raw, wrappersMost)
 	if !ok {
 		return pgxConn{}
 	}
-	_, ours := raw.(lateBeginner)
-	return pgxConn{Conn: inner.Conn(), wrapped: !ours && reflect.TypeOf(raw).String() != "*stdlib.Conn"}
+	return pgxConn{Conn: inner.Conn(), wrapped: reflect.TypeOf(raw).String() != "*stdlib.Conn"}
 }
 
 // canCommit reports whether the connection is in a transaction that has not failed, and has no

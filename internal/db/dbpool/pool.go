@@ -1,8 +1,9 @@
 // Package dbpool runs statements and transactions on a pool of connections. It gives each call a
 // deadline, closes bad connections, and commits without a cancel request.
 //
-// In reading order: pool.go has the deadlines, runner.go runs statements, tx.go and commit.go run a
-// transaction that a handler gets, and shorttx.go and steps.go one of the library alone.
+// In reading order: pool.go has the deadlines, and runner.go runs statements. tx.go runs a
+// transaction for user code, with deadline.go and commit.go for its timeouts, and tx_pgx.go and
+// tx_mysql.go for the drivers. shorttx.go and steps.go run transactions without user code.
 //
 // database.go has [Database], through which all parts of a process share what they know about a pool.
 // Each pool has one judge: outage.go keeps its verdict, work.go and server.go have its two questions,
@@ -47,6 +48,8 @@ type Pool struct {
 	cleaning sync.Mutex
 	pinged   time.Time            // guarded by cleaning
 	blocks   atomic.Pointer[bool] // see hasBlocks
+
+	deferring sync.Map // *pgxTx by *sql.Tx; see Defer
 }
 
 // NewPool returns a Pool for db. With a patience of zero, calls have only the caller's deadline.

@@ -72,7 +72,11 @@ func TestOneSilentConnectionClosesAllSilentOnes(t *testing.T) {
 		dialecttest.OnConnections(t, db, 6, `SELECT 1`)
 		proxy.Silence()
 		p.SetPatience(brief)
-		_, err := p.Begin(t.Context(), sql.LevelDefault)
+		tx, err := p.Begin(t.Context(), sql.LevelDefault)
+		if err == nil { // BEGIN is sent with the first statement
+			err = writeNumbers(t.Context(), tx.SQL)
+			tx.End(nil)
+		}
 		wantErr(t, err, dialect.ErrNoAnswer)
 		p.SetPatience(time.Minute)
 		wantErr(t, p.Short(t.Context(), writeNumbers), nil)
@@ -144,6 +148,7 @@ func TestSilentEndOfATransactionFreesItsConnection(t *testing.T) {
 			defer cancel()
 			tx, err := p.Begin(ctx, sql.LevelDefault)
 			wantErr(t, err, nil)
+			wantErr(t, writeNumbers(ctx, tx.SQL), nil) // otherwise the server may not know the transaction
 			proxy.Silence()
 			if p.SetPatience(brief); end != nil {
 				wantErr(t, end(tx), dialect.ErrNoAnswer)

@@ -98,10 +98,9 @@ const (
 ELSE SIGNAL SQLSTATE '25000' SET MESSAGE_TEXT = '` + rolledBack + `'; END IF`
 )
 
-// Commit calls [TxWatch.Check], and commits. On MariaDB one block does both, if that saves a round trip:
-// the block also restores the session, and package mysqlpipe sends no COMMIT after it.
+// Commit calls [TxWatch.Check], and commits. On MariaDB one block does both, if that saves a round trip.
 func (w TxWatch) Commit(ctx context.Context, t *Tx) error {
-	if saves := t.adopted || t.limited(); !w.blocks || !saves {
+	if !w.blocks || !t.blockSavesRoundTrip() {
 		if err := w.Check(ctx, t.SQL); err != nil {
 			return err
 		}

@@ -69,6 +69,9 @@ func (r *Runner) statement(text string) *statement {
 	return s.(*statement)
 }
 
+// Text translates a text for the driver.
+func (r *Runner) Text(text string) string { return r.statement(text).Text }
+
 // Once translates a text without keeping it in memory.
 func (r *Runner) Once(text string) *dialect.Statement {
 	return r.Statement(dialect.Prefixed(text, cmp.Or(r.Prefix, dialect.DefaultPrefix)))

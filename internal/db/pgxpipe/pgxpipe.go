@@ -1,149 +1,183 @@
-// Package pgxpipe wraps pgx's driver for database/sql, and saves one round trip in each transaction of
-// the inbox: BEGIN travels with the inbox's first statements, in a batch of pgx. The statements of users
-// are never changed or delayed.
+// Package pgxpipe saves round trips on pgx connections. It defers statements whose result is not
+// needed yet, such as BEGIN and the INSERT of an event, and sends them with the next request.
+//
+// A [Pipe] sits between pgx and its socket, so database/sql still uses pgx's own driver, and the
+// server receives all statements unchanged and in their original order. Only errors move: if a
+// deferred statement fails, the server skips the next request, which returns that error instead.
+//
+// pgxpipe.go defers statements, and wire.go sends them and consumes their responses.
 package pgxpipe
 
 import (
+	"bufio"
+	"bytes"
 	"context"
-	"database/sql"
-	"database/sql/driver"
+	"io"
+	"net"
+	"sync"
+	"sync/atomic"
+	"time"
 
 	"github.com/jackc/pgx/v5"
-	"github.com/jackc/pgx/v5/stdlib"
+	"github.com/jackc/pgx/v5/pgconn"
+	"github.com/jackc/pgx/v5/pgproto3"
 )
 
-// Wrap returns a connector for the connections of c, which must come from package stdlib with this
-// configuration. It returns c itself if there is a tracer, because a tracer may not see batches.
-func Wrap(c driver.Connector, config *pgx.ConnConfig) driver.Connector {
-	if config.Tracer != nil {
-		return c
-	}
-	return connector{c}
+// maxBytes limits the deferred arguments of a connection, and the request that they are sent with.
+const maxBytes = 64 << 10
+
+// Pipe is the buffer of one connection. Like the connection, it is not safe for concurrent use.
+type Pipe struct {
+	socket   net.Conn
+	w        io.Writer
+	r        *bufio.Reader
+	prepares bool // the connection uses named prepared statements
+
+	deferBegin bool         // the next BEGIN from pgx is deferred
+	queued     []statement  // not sent yet
+	size       int          // of the queued arguments
+	sent       []statement  // their responses have not been read yet
+	replies    bytes.Buffer // messages that pgx reads before those from the server
+	out        []byte       // reused for requests
+	err        error        // fails all later requests
+
+	timeout  time.Duration // for the response to BEGIN; zero means none
+	timer    *time.Timer
+	timedOut atomic.Bool
 }
 
-type connector struct{ driver.Connector }
-
-func (c connector) Connect(ctx context.Context) (driver.Conn, error) {
-	raw, err := c.Connector.Connect(ctx)
-	if inner, ok := raw.(*stdlib.Conn); ok {
-		return &conn{plain: inner}, nil
-	}
-	return raw, err
+// statement is a deferred statement in its wire format.
+type statement struct {
+	text     string // empty if bind refers to a prepared statement
+	bind     pgproto3.Bind
+	begins   bool
+	atCommit bool
+	done     func(rows int64, err error)
 }
 
-// plain lets conn embed pgx's connection, and keep its method Conn.
-type plain = stdlib.Conn
+const dataKey = "seambus: pipe"
 
-type conn struct {
-	*plain
-
-	late    bool // the next BeginTx sends nothing
-	waiting *tx  // its BEGIN is not sent yet
-}
-
-// BeginWithNextStatement makes the next BeginTx send nothing. The first statement of that transaction
-// must not be a prepared one. Its deadline covers BEGIN too.
-func (c *conn) BeginWithNextStatement() { c.late = true }
-
-var levels = map[sql.IsolationLevel]pgx.TxIsoLevel{
-	sql.LevelDefault:        "",
-	sql.LevelReadCommitted:  pgx.ReadCommitted,
-	sql.LevelRepeatableRead: pgx.RepeatableRead,
-	sql.LevelSerializable:   pgx.Serializable,
-}
-
-func (c *conn) BeginTx(ctx context.Context, opts driver.TxOptions) (driver.Tx, error) {
-	late := c.late
-	c.late = false
-	level, known := levels[sql.IsolationLevel(opts.Isolation)]
-	if !late || !known || opts.ReadOnly || c.Conn().IsClosed() {
-		return c.plain.BeginTx(ctx, opts)
-	}
-	c.waiting = &tx{conn: c, ctx: ctx, options: pgx.TxOptions{IsoLevel: level}}
-	return c.waiting, nil
-}
-
-// ExecContext also takes a batch: an empty query whose only argument is a []pgx.QueuedQuery.
-func (c *conn) ExecContext(ctx context.Context, query string, args []driver.NamedValue) (driver.Result, error) {
-	if query == "" && len(args) == 1 {
-		if queries, ok := args[0].Value.([]pgx.QueuedQuery); ok {
-			return c.send(ctx, queries)
-		}
-	}
-	if c.waiting == nil || len(args) == 0 { // a text without arguments may have several statements
-		if err := c.begin(ctx); err != nil {
-			return nil, err
-		}
-		return c.plain.ExecContext(ctx, query, args)
-	}
-	values := make([]any, len(args))
-	for i := range args {
-		values[i] = args[i].Value
-	}
-	return c.send(ctx, []pgx.QueuedQuery{{SQL: query, Arguments: values}})
-}
-
-// send runs the queries in one round trip, after a BEGIN that waits. It adds up their rows.
-func (c *conn) send(ctx context.Context, queries []pgx.QueuedQuery) (driver.Result, error) {
-	batch := pgx.Batch{QueuedQueries: make([]*pgx.QueuedQuery, 0, 1+len(queries))}
-	if c.waiting != nil {
-		batch.BeginTx(c.waiting.options)
-	}
-	for i := range queries {
-		batch.QueuedQueries = append(batch.QueuedQueries, &queries[i])
-	}
-	results := c.Conn().SendBatch(ctx, &batch)
-	var rows int64
-	for range batch.Len() {
-		tag, _ := results.Exec() // Close returns the first error
-		rows += tag.RowsAffected()
-	}
-	err := results.Close()
-	if c.waiting != nil && (err == nil || c.Conn().PgConn().TxStatus() != 'I') { // otherwise BEGIN still waits
-		c.begun(results.Tx())
-	}
-	return driver.RowsAffected(rows), err
-}
-
-func (c *conn) QueryContext(ctx context.Context, query string, args []driver.NamedValue) (driver.Rows, error) {
-	if err := c.begin(ctx); err != nil {
-		return nil, err
-	}
-	return c.plain.QueryContext(ctx, query, args)
-}
-
-// begin sends a BEGIN that waits.
-func (c *conn) begin(ctx context.Context) error {
-	if c.waiting == nil {
+// Enable gives the connection that is opened with config a [Pipe]. It has the signature of pgx's
+// BeforeConnect hooks, and never fails. It does nothing if there is a tracer, which would miss
+// deferred statements, or if the connection must use the simple protocol.
+func Enable(_ context.Context, config *pgx.ConnConfig) error {
+	if config.Tracer != nil || config.DefaultQueryExecMode == pgx.QueryExecModeSimpleProtocol {
 		return nil
 	}
-	begun, err := c.Conn().BeginTx(ctx, c.waiting.options)
-	if err == nil {
-		c.begun(begun)
+	build, next := config.BuildFrontend, config.AfterConnect
+	prepares := config.DefaultQueryExecMode == pgx.QueryExecModeCacheStatement && config.StatementCacheCapacity > 0
+	var pipes sync.Map // by frontend, because pgx may try several hosts
+	config.BuildFrontend = func(r io.Reader, w io.Writer) *pgproto3.Frontend {
+		p := &Pipe{w: w, r: bufio.NewReader(r), prepares: prepares}
+		frontend := build(wire{p}, wire{p})
+		pipes.Store(frontend, p)
+		return frontend
+	}
+	config.AfterConnect = func(ctx context.Context, conn *pgconn.PgConn) error {
+		if p, ok := pipes.LoadAndDelete(conn.Frontend()); ok {
+			p.(*Pipe).socket = conn.Conn()
+			conn.CustomData()[dataKey] = p
+		}
+		if next == nil {
+			return nil
+		}
+		return next(ctx, conn)
+	}
+	return nil
+}
+
+// of returns the pipe of conn, or nil.
+func of(conn *pgx.Conn) *Pipe {
+	p, _ := conn.PgConn().CustomData()[dataKey].(*Pipe)
+	return p
+}
+
+// Enabled reports whether conn has a [Pipe].
+func Enabled(conn *pgx.Conn) bool { return of(conn) != nil }
+
+// ready returns the pipe of conn if the connection is between two requests and has this transaction
+// status. Unread bytes could be a part of a message, which the pipe must not split.
+func ready(conn *pgx.Conn, status byte) *Pipe {
+	pg := conn.PgConn()
+	if pg.IsClosed() || pg.IsBusy() || pg.TxStatus() != status || pg.Frontend().ReadBufferLen() > 0 {
+		return nil
+	}
+	return of(conn)
+}
+
+// DeferBegin defers the BEGIN that pgx is about to send on conn. It returns nil if it cannot.
+//
+// The server confirms BEGIN before it runs the next statement. If that takes longer than timeout,
+// the pipe closes the connection, and the statement fails with dialect.ErrNoAnswer. The statement
+// itself may take any time. A timeout of zero disables this check.
+//
+// The transaction's first statement must not be a pgx batch, which may bypass the pipe.
+func DeferBegin(conn *pgx.Conn, timeout time.Duration) *Pipe {
+	p := ready(conn, idle)
+	if p != nil {
+		p.deferBegin, p.timeout = true, timeout
+	}
+	return p
+}
+
+// TimedOut reports whether the server has failed to confirm a BEGIN in time. p may be nil. Any
+// goroutine may call it.
+func (p *Pipe) TimedOut() bool { return p != nil && p.timedOut.Load() }
+
+// Statement is a statement that can be deferred. Its rows are discarded.
+type Statement struct {
+	Text string
+	Args []any
+
+	// AtCommit means that the last argument is a flag, which is set to true if nothing but COMMIT
+	// follows the statement. The transaction has then acquired all its locks, including those of its
+	// deferred triggers; see [RunTriggers].
+	AtCommit bool
+
+	// Done receives the number of affected rows or the error. It may be nil, and it must not use the
+	// connection. It is not called if the statement never runs.
+	Done func(rows int64, err error)
+}
+
+// Exec defers s until the next request in the transaction of conn. It runs s immediately if conn has
+// no [Pipe], has no usable transaction, or has too many deferred bytes.
+func Exec(ctx context.Context, conn *pgx.Conn, s Statement) error {
+	if deferred, err := Defer(ctx, conn, s); deferred || err != nil {
+		return err
+	}
+	tag, err := conn.Exec(ctx, s.Text, s.Args...)
+	if s.Done != nil {
+		s.Done(tag.RowsAffected(), err)
 	}
 	return err
 }
 
-func (c *conn) begun(tx pgx.Tx) {
-	c.waiting.begun = tx
-	c.waiting = nil
-}
-
-// tx is a transaction whose BEGIN waits for the first statement.
-type tx struct {
-	conn    *conn
-	ctx     context.Context // of BeginTx; pgx's driver uses it for COMMIT and ROLLBACK too
-	options pgx.TxOptions
-	begun   pgx.Tx // nil while the server has no transaction
-}
-
-func (t *tx) Commit() error   { return t.end(pgx.Tx.Commit) }
-func (t *tx) Rollback() error { return t.end(pgx.Tx.Rollback) }
-
-func (t *tx) end(call func(pgx.Tx, context.Context) error) error {
-	t.conn.waiting = nil
-	if t.begun == nil {
-		return nil
+// Defer is like [Exec], but returns false instead of running s. It copies the arguments.
+func Defer(ctx context.Context, conn *pgx.Conn, s Statement) (deferred bool, err error) {
+	p := ready(conn, inTransaction)
+	if p == nil || ctx.Err() != nil {
+		return false, nil //nolint:nilerr // running the statement returns the usual error
 	}
-	return call(t.begun, t.ctx)
+	next := statement{text: s.Text, atCommit: s.AtCommit, done: s.Done}
+	var prepared *pgconn.StatementDescription
+	if p.prepares {
+		if prepared, err = conn.Prepare(ctx, s.Text, s.Text); err != nil { // one round trip per connection
+			return false, err
+		}
+		next.text, next.bind.PreparedStatement = "", prepared.Name
+	}
+	var args pgx.ExtendedQueryBuilder
+	if err := args.Build(conn.TypeMap(), prepared, s.Args); err != nil {
+		return false, err
+	}
+	size := p.size + len(next.text)
+	for _, value := range args.ParamValues {
+		size += len(value) + 1
+	}
+	if size > maxBytes || ready(conn, inTransaction) == nil {
+		return false, nil
+	}
+	next.bind.Parameters, next.bind.ParameterFormatCodes = args.ParamValues, args.ParamFormats
+	p.queued, p.size = append(p.queued, next), size
+	return true, nil
 }

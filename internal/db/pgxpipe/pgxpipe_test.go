@@ -50,8 +50,8 @@ func newScene(t *testing.T, d dialecttest.Database, mode pgx.QueryExecMode) *sce
 		c, err := new(net.Dialer).DialContext(ctx, network, address)
 		return link{c, s}, err
 	}
-	connector := stdlib.GetConnector(*config, stdlib.OptionShouldPing(func(context.Context, stdlib.ShouldPingParams) bool { return false }))
-	s.db = sql.OpenDB(pgxpipe.Wrap(connector, config))
+	s.db = stdlib.OpenDB(*config, stdlib.OptionBeforeConnect(pgxpipe.Enable),
+		stdlib.OptionShouldPing(func(context.Context, stdlib.ShouldPingParams) bool { return false }))
 	s.db.SetMaxOpenConns(1)
 	t.Cleanup(func() { _ = s.db.Close() })
 	_, err = s.db.Exec(`CREATE TABLE numbers (n int PRIMARY KEY)`)
@@ -198,4 +198,58 @@ func TestTransactionsWorkBehindPgBouncer(t *testing.T) {
 	if got := s.numbers(); failed == nil || got != "0 2" {
 		t.Errorf("got %v and the numbers %s, want an error and 0 2", failed, got)
 	}
+}
+
+func TestAStatementDoesNotRunIfItsBeginFails(t *testing.T) {
+	t.Parallel()
+	d := dialecttest.Postgres(t)
+	s := newScene(t, d, pgx.QueryExecModeExec)
+	for _, args := range [][]any{{1}, nil} {
+		config, err := pgx.ParseConfig(d.DSN)
+		s.must(errors.Join(err, pgxpipe.Enable(t.Context(), config)))
+		config.DefaultQueryExecMode = pgx.QueryExecModeExec
+		conn, err := pgx.ConnectConfig(t.Context(), config)
+		s.must(err)
+		defer conn.Close(t.Context())
+		pgxpipe.DeferBegin(conn, 0)
+		tx, err := conn.BeginTx(t.Context(), pgx.TxOptions{BeginQuery: "begin nonsense"})
+		s.must(err)
+		_, first := tx.Exec(t.Context(), map[int]string{0: `INSERT INTO numbers VALUES (1)`, 1: insert}[len(args)], args...)
+		_, second := tx.Exec(t.Context(), insert, 2)
+		if got := s.numbers(); first == nil || second == nil || got != "0" {
+			t.Errorf("got %v, %v and the numbers %s, want two errors and 0", first, second, got)
+		}
+	}
+}
+
+func TestOnlyBeginHasADeadline(t *testing.T) {
+	t.Parallel()
+	d, proxy := dialecttest.Behind(t, dialecttest.Postgres(t))
+	s := newScene(t, d, pgx.QueryExecModeExec)
+	of, err := dialect.For(s.db)
+	s.must(err)
+	run := func(timeout time.Duration, first step) error {
+		tx, err := dbpool.NewPool(s.db, of, timeout).Begin(t.Context(), sql.LevelDefault)
+		if err == nil {
+			defer tx.End(nil)
+			err = first(tx.SQL)
+		}
+		return err
+	}
+	for timeout := 50 * time.Millisecond; ; timeout *= 2 { // on a busy machine, BEGIN itself may be late
+		err := run(timeout, exec(`SELECT pg_sleep($1)`, 1.5*timeout.Seconds()))
+		if err == nil {
+			break
+		} else if timeout > 5*time.Second {
+			t.Fatal("a slow first statement has failed:", err)
+		}
+	}
+	for _, first := range []step{exec(insert, 1), exec(`SELECT 1`)} {
+		s.must(s.db.Ping())
+		proxy.Silence()
+		if err := run(100*time.Millisecond, first); !errors.Is(err, dialect.ErrNoAnswer) {
+			t.Errorf("a silent connection returns %v", err)
+		}
+	}
+	s.must(run(time.Hour, exec(insert, 1)))
 }

@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"encoding/json"
 	"errors"
+	"sync/atomic"
 	"time"
 
 	"github.com/ThreeDotsLabs/watermill/message"
@@ -23,6 +24,8 @@ type body struct {
 
 	// original is lost in encoding, so that Validate fails only for consumers.
 	original bool
+	// named is not nil if the outbox must treat ID as generated; see EventID.
+	named *atomic.Bool
 }
 
 // script makes the first Times calls of each group end with a failure.
@@ -42,7 +45,15 @@ type script struct {
 	LosesConnection bool `json:",omitempty"` // once, after the call
 }
 
-func (b body) EventID() string      { return cmp.Or(b.SharedID, b.ID) }
+// EventID returns an ID that the model knows. To reach the outbox's path for generated IDs, an event can
+// reveal it only to the first caller, which is the encoder.
+func (b body) EventID() string {
+	if b.named != nil && b.named.Swap(true) {
+		return ""
+	}
+	return cmp.Or(b.SharedID, b.ID)
+}
+
 func (b body) PartitionKey() string { return b.Key }
 func (b body) content() body        { return b }
 

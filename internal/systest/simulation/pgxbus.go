@@ -2,6 +2,7 @@ package simulation
 
 import (
 	"context"
+	"database/sql"
 	"errors"
 	"slices"
 	"sync"
@@ -52,7 +53,11 @@ func (p *process) styleOf(kind int) style {
 // inTxOf runs the transaction of x. If that is a batch, it sets end after the last statement.
 func (w *world) inTxOf(x write, box *outbox.Outbox, end *model.Time, fn func(tx outbox.Execer) error) error {
 	needsAnswers := x.cancelID || x.cancelKey || x.delay != 0 || x.beforeCommit != nil || x.locks != locksNothing
-	if w.pool == nil || !w.plan.has("pgxbus") || needsAnswers {
+	switch batch := w.pool != nil && w.plan.has("pgxbus") && !needsAnswers; {
+	case batch:
+	case x.generatedID:
+		return box.InTx(w.ctx, func(tx *sql.Tx) error { return fn(tx) })
+	default:
 		return w.inTx(box, fn)
 	}
 	q := new(pgx.Batch)
@@ -61,6 +66,9 @@ func (w *world) inTxOf(x write, box *outbox.Outbox, end *model.Time, fn func(tx 
 		*end = w.now()
 		return errors.Join(row.Scan(new(int)), err) // so a rollback comes after the event's row
 	})
+	if x.generatedID && err == nil { // only a batch's last statement is sent with COMMIT
+		slices.Reverse(q.QueuedQueries)
+	}
 	return pgxoutbox.Send(w.ctx, box, w.pool, q)
 }
 

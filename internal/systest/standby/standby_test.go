@@ -64,10 +64,10 @@ func noCommitIsCancelled(t *testing.T, p *primary) {
 	t.Cleanup(tracedPool.Close)
 	var transactions []func(context.Context) error
 	for db, pool := range map[*sql.DB]*pgxpool.Pool{
-		stdlib.OpenDB(*config.ConnConfig): pool,
-		sql.OpenDB(pgxpipe.Wrap(stdlib.GetConnector(*config.ConnConfig), config.ConnConfig)): pool,
-		stdlib.OpenDBFromPool(pool):       pool,
-		stdlib.OpenDBFromPool(tracedPool): tracedPool,
+		stdlib.OpenDB(*config.ConnConfig):                                             pool,
+		stdlib.OpenDB(*config.ConnConfig, stdlib.OptionBeforeConnect(pgxpipe.Enable)): pool,
+		stdlib.OpenDBFromPool(pool):                                                   pool,
+		stdlib.OpenDBFromPool(tracedPool):                                             tracedPool,
 	} {
 		t.Cleanup(func() { _ = db.Close() })
 		transactions = append(transactions, transactionsOf(t, db, pool)...)

@@ -17,8 +17,7 @@ import (
 // pipelinedVariable makes [Database.Open] use [Database.Pipelined] on PostgreSQL too. make test-pgxpool sets it.
 const pipelinedVariable = "SEAMBUS_TEST_PIPELINED"
 
-// Pipelined returns a connector for a server that saves round trips, as the pools of package pgxdb do on
-// PostgreSQL, and those of package config on MariaDB.
+// Pipelined returns a connector for a server that saves round trips, as the pools of package config do.
 func (d Database) Pipelined(tb testing.TB) driver.Connector {
 	tb.Helper()
 	if d.Driver == "mysql" {
@@ -28,7 +27,7 @@ func (d Database) Pipelined(tb testing.TB) driver.Connector {
 	}
 	config, err := pgx.ParseConfig(d.DSN)
 	check(tb, err)
-	return pgxpipe.Wrap(stdlib.GetConnector(*config), config)
+	return stdlib.GetConnector(*config, stdlib.OptionBeforeConnect(pgxpipe.Enable))
 }
 
 // WithPipeline returns the same database, whose Open uses [Database.Pipelined].
