@@ -16,7 +16,7 @@ import (
 
 // commitOrderSteps install the trigger and refine its condition. Apart from their [additions], they can
 // be repeated.
-var commitOrderSteps = []string{"0010_commit_order", "0013_at_commit"}
+var commitOrderSteps = []string{"0010_commit_order", "0014_at_commit"}
 
 // commitOrderState reads only catalogs, so it needs no privileges. Row-level security counts only if it
 // applies because the function's owner does not own the table.
