@@ -31,7 +31,7 @@ func (l Link) certificates() (files [3]string, found bool) {
 	return files, found
 }
 
-func (c checker) checkCertificates(name string) {
+func (c *Config) checkCertificates(name string) {
 	db := c.Databases[name]
 	files, found := db.URL.certificates()
 	if !found || c.in().databases[name] != nil {

@@ -41,7 +41,7 @@ func (c *Config) leaveOutOfTest(topic string) {
 	}
 }
 
-func (c checker) checkEncryption() {
+func (c *Config) checkEncryption() {
 	for topic, e := range c.Encryption {
 		if topicnames.Check("topic", topic) != nil {
 			c.wrong("is not a valid topic name", "write up to 30 lower-case letters, digits and -"+otherNames, "encryption", topic)

@@ -20,7 +20,7 @@ func WithRDSIAM(token func(ctx context.Context, region, address, user string) (s
 }
 
 // checkIAM reports the settings of a database that do not fit its way to log in.
-func (c checker) checkIAM(name string) {
+func (c *Config) checkIAM(name string) {
 	db := c.Databases[name]
 	bad := func(key, text, remedy string) { c.wrong(text, remedy, "databases", name, key) }
 	if db.Auth != rdsIAM && db.Region != "" {

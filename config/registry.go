@@ -19,7 +19,7 @@ type SchemaRegistry struct {
 	Register *bool            `config:"register" doc:"Whether a producer registers its schemas at startup. If false, it fails to start unless they are already registered. Default: true."`
 }
 
-func (c checker) checkSchemaRegistry() {
+func (c *Config) checkSchemaRegistry() {
 	r := c.SchemaRegistry
 	if r == nil {
 		return

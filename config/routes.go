@@ -92,7 +92,7 @@ func (c *Config) needsOf(b namedTransport) transport.Needs {
 }
 
 // checkRoutes reports problems of the keys transports and topics.
-func (c checker) checkRoutes() {
+func (c *Config) checkRoutes() {
 	caps := make(map[string]transport.Capabilities)
 	log, _ := c.logBroker()
 	for _, b := range c.brokers() {
@@ -158,7 +158,7 @@ func (c *Config) misspelledTopics() (problems []Problem) {
 
 // warnOfUnprefixedNames warns of listed names, to which a transport does not add its prefix. Environments
 // that share a broker and a file would share these topics and groups.
-func (c checker) warnOfUnprefixedNames(b namedTransport) {
+func (c *Config) warnOfUnprefixedNames(b namedTransport) {
 	path := slices.Concat(b.path, []string{b.Name, "prefix"})
 	if !c.in().file.Has(path...) {
 		return

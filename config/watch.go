@@ -10,7 +10,7 @@ import (
 
 // addWatched checks the key watch, and adds the subscription that copies each of its topics. So all
 // commands treat it like any other.
-func (c checker) addWatched() {
+func (c *Config) addWatched() {
 	if len(c.Watch) == 0 {
 		return
 	}
