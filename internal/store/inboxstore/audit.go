@@ -10,7 +10,7 @@ import (
 )
 
 // AuditLog stores what operators have done.
-type AuditLog struct{ *database }
+type AuditLog struct{ run *database }
 
 // Audit is an entry of the audit: what an operator did to an event.
 type Audit struct {
@@ -28,7 +28,7 @@ const (
 
 // Note adds an entry to the audit, with the current time.
 func (s *AuditLog) Note(ctx context.Context, tx *sql.Tx, by, why, action string, e Event, detail string) error {
-	_, err := s.Exec(ctx, tx, insertAudit, by, why, action, e.Group, e.Topic, e.Key, e.Source, e.ID, detail)
+	_, err := s.run.Exec(ctx, tx, insertAudit, by, why, action, e.Group, e.Topic, e.Key, e.Source, e.ID, detail)
 	return err
 }
 
@@ -40,7 +40,7 @@ func (s *AuditLog) NoteAll(ctx context.Context, tx *sql.Tx, by, why, action stri
 	text, args := insertRows(intoAudit, `(?, ?, ?, ?, ?, ?, ?, ?, ?, {now})`, "", events, func(p *Parked) []any {
 		return []any{by, why, action, p.Group, p.Topic, p.Key, p.Source, p.ID, detail(p)}
 	})
-	_, err := s.Exec(ctx, tx, text, args...)
+	_, err := s.run.Exec(ctx, tx, text, args...)
 	return err
 }
 
@@ -50,7 +50,7 @@ func (s *AuditLog) List(ctx context.Context, after int64, limit int) ([]Audit, e
 }
 
 func (s *AuditLog) audits(ctx context.Context, which string, args ...any) ([]Audit, error) {
-	return dbpool.Collect(ctx, s.Runner, s.db, func(rows *sql.Rows) (a Audit, err error) {
+	return dbpool.Collect(ctx, s.run.Runner, s.run.db, func(rows *sql.Rows) (a Audit, err error) {
 		var at int64
 		err = rows.Scan(&a.Sequence, &at, &a.By, &a.Why, &a.Action, &a.Group, &a.Topic, &a.Key, &a.Source, &a.ID, &a.Detail)
 		a.At = dialect.Time(at)

@@ -44,7 +44,7 @@ const (
 func (s *IDs) Match(ctx context.Context, tx *sql.Tx, e Event, f Fingerprint) (Match, error) {
 	var key string
 	var checksum int64
-	err := s.Row(ctx, tx, `SELECT partition_key, checksum FROM seambus_inbox WHERE `+isEvent+s.latest(), e.Group, e.Source, e.ID, e.Topic).
+	err := s.run.Row(ctx, tx, `SELECT partition_key, checksum FROM seambus_inbox WHERE `+isEvent+s.run.latest(), e.Group, e.Source, e.ID, e.Topic).
 		Scan(&key, &checksum)
 	return matchOf(f.DiffersFrom(key, checksum), err)
 }

@@ -12,7 +12,7 @@ import (
 )
 
 // History tells what the groups have done, for a trace and for the status. It only reads.
-type History struct{ *database }
+type History struct{ run *database }
 
 // Handled is the record of an event that a group has handled, or has dropped without calling the
 // handler.
@@ -29,7 +29,7 @@ const handledColumns = `SELECT seq, grp, source, event_id, topic, partition_key,
 
 // HandledByID returns the records of all groups for some event ids.
 func (s *History) HandledByID(ctx context.Context, ids []string) ([]Handled, error) {
-	addSources, err := s.ofEachSource(ctx, "seambus_inbox")
+	addSources, err := s.run.ofEachSource(ctx, "seambus_inbox")
 	if err != nil {
 		return nil, err
 	}
@@ -67,7 +67,7 @@ func whereKey(q *dialect.Query, index, key string) (order string) {
 }
 
 func (s *History) handled(ctx context.Context, text string, args ...any) ([]Handled, error) {
-	return dbpool.Collect(ctx, s.slow, s.db, func(rows *sql.Rows) (h Handled, err error) {
+	return dbpool.Collect(ctx, s.run.slow, s.run.db, func(rows *sql.Rows) (h Handled, err error) {
 		var at int64
 		err = rows.Scan(&h.Sequence, &h.Group, &h.Source, &h.ID, &h.Topic, &h.Key, &at, &h.Stale, &h.Place)
 		h.At = dialect.Time(at)
@@ -86,7 +86,7 @@ type Attempts struct {
 // AttemptsOf returns the attempt counts of the groups that have not finished the events with these
 // ids.
 func (s *History) AttemptsOf(ctx context.Context, ids []string) ([]Attempts, error) {
-	addSources, err := s.ofEachSource(ctx, "seambus_attempts")
+	addSources, err := s.run.ofEachSource(ctx, "seambus_attempts")
 	if err != nil {
 		return nil, err
 	}
@@ -94,7 +94,7 @@ func (s *History) AttemptsOf(ctx context.Context, ids []string) ([]Attempts, err
 	q.Add(`SELECT grp, source, event_id, attempts, {micros began_at}, history FROM seambus_attempts WHERE attempts > 0 AND `)
 	addSources(q)
 	q.In(` AND event_id`, ids)
-	return dbpool.Collect(ctx, s.slow, s.db, func(rows *sql.Rows) (a Attempts, err error) {
+	return dbpool.Collect(ctx, s.run.slow, s.run.db, func(rows *sql.Rows) (a Attempts, err error) {
 		var began int64
 		var history string
 		if err := rows.Scan(&a.Group, &a.Source, &a.ID, &a.Count, &began, &history); err != nil {

@@ -29,7 +29,7 @@ func (s *Lists) parts(ctx context.Context, f *Filter) (parts []Filter, _ error) 
 		states = []State{StateHeld, StateReady, StateApplying}
 	}
 	parts = []Filter{}
-	err := s.eachWithParked(ctx, func(group, topic string) error {
+	err := s.run.eachWithParked(ctx, func(group, topic string) error {
 		if cmp.Or(f.Group, group) == group && cmp.Or(f.Topic, topic) == topic {
 			for _, state := range states {
 				part := *f

@@ -14,7 +14,7 @@ import (
 
 // Marks stores which dead letters failed before their handler, so that a process which can read such
 // an event redrives it. Replacing, redriving or discarding a dead letter removes its mark.
-type Marks struct{ *database }
+type Marks struct{ run *database }
 
 // Mark identifies one revision of a marked dead letter.
 type Mark struct {
@@ -39,7 +39,7 @@ func (s *Marks) Set(ctx context.Context, tx *sql.Tx, e Event, reader string) err
 	var sequence int64
 	var revision int
 	var earlier string
-	err := s.Row(ctx, tx, `SELECT seq, revision, coalesce(unreadable_by, '') FROM seambus_parked WHERE `+isParkedEvent, e.rowArgs()...).
+	err := s.run.Row(ctx, tx, `SELECT seq, revision, coalesce(unreadable_by, '') FROM seambus_parked WHERE `+isParkedEvent, e.rowArgs()...).
 		Scan(&sequence, &revision, &earlier)
 	if err != nil {
 		return err
@@ -48,7 +48,7 @@ func (s *Marks) Set(ctx context.Context, tx *sql.Tx, e Event, reader string) err
 	if !slices.Contains(readers, reader) {
 		readers = append(readers[max(len(readers)+1-maxReaders, 0):], reader)
 	}
-	_, err = s.Exec(ctx, tx, `UPDATE seambus_parked SET redrive_after = parked_at + $2, unreadable_by = $3 WHERE seq = $1 {noscan seq}`,
+	_, err = s.run.Exec(ctx, tx, `UPDATE seambus_parked SET redrive_after = parked_at + $2, unreadable_by = $3 WHERE seq = $1 {noscan seq}`,
 		sequence, markDelay(revision).Microseconds(), strings.Join(readers, " "))
 	return err
 }
@@ -61,7 +61,7 @@ func markDelay(revision int) time.Duration {
 // Latest returns the highest [Mark.Due] of all subscriptions, and the database's time. Both are zero
 // if there is no mark.
 func (s *Marks) Latest(ctx context.Context) (due, now int64, err error) {
-	err = s.Row(ctx, s.db, `SELECT redrive_after, `+dialect.NowMicros+` FROM seambus_parked {index seambus_parked_redrive}
+	err = s.run.Row(ctx, s.run.db, `SELECT redrive_after, `+dialect.NowMicros+` FROM seambus_parked {index seambus_parked_redrive}
 WHERE redrive_after IS NOT NULL {noscan seq} ORDER BY redrive_after DESC LIMIT 1`).Scan(&due, &now)
 	if errors.Is(err, sql.ErrNoRows) {
 		return 0, 0, nil
@@ -73,7 +73,7 @@ WHERE redrive_after IS NOT NULL {noscan seq} ORDER BY redrive_after DESC LIMIT 1
 // and sequence. reader identifies the calling process.
 func (s *Marks) List(ctx context.Context, sub Subscription, reader string, after Mark, until int64, limit int) ([]Mark, error) {
 	// coalesce hides the other columns from their indexes.
-	return dbpool.Collect(ctx, s.slow, s.db, func(rows *sql.Rows) (m Mark, err error) {
+	return dbpool.Collect(ctx, s.run.slow, s.run.db, func(rows *sql.Rows) (m Mark, err error) {
 		var readers string
 		err = rows.Scan(&m.Sequence, &m.Revision, &m.Due, &readers)
 		m.Own = slices.Contains(strings.Fields(readers), reader)

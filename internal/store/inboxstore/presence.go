@@ -35,7 +35,7 @@ type Presences struct {
 
 // Presences reads one row for each subscription.
 func (s *Subscriptions) Presences(ctx context.Context) (*Presences, error) {
-	return readPresences(ctx, s.Runner, s.db)
+	return readPresences(ctx, s.run.Runner, s.run.db)
 }
 
 func readPresences(ctx context.Context, run *dbpool.Runner, q dialect.Querier) (*Presences, error) {

@@ -12,7 +12,7 @@ import (
 // UnfinishedAges returns the age of [consume.Reading.Unfinished] for each subscription whose ids depend on it.
 func (s *Subscriptions) UnfinishedAges(ctx context.Context) (map[Subscription]time.Duration, error) {
 	all := make(map[Subscription]time.Duration)
-	return all, s.Rows(ctx, s.db, func(rows *sql.Rows) error {
+	return all, s.run.Rows(ctx, s.run.db, func(rows *sql.Rows) error {
 		var sub Subscription
 		var stored []byte
 		var now int64

@@ -10,7 +10,7 @@ import (
 
 // Subscriptions stores the settings of each subscription: retentions, types, pauses and the shares
 // of a rate limit.
-type Subscriptions struct{ *database }
+type Subscriptions struct{ run *database }
 
 // Subscription is a group with one of its topics. An empty topic stands for all topics of the group.
 type Subscription struct{ Group, Topic string }
@@ -24,7 +24,7 @@ type Retention struct {
 // Retentions returns the retentions that the services have stored.
 func (s *Subscriptions) Retentions(ctx context.Context) (map[Subscription]Retention, error) {
 	all := make(map[Subscription]Retention)
-	err := s.Rows(ctx, s.db, func(rows *sql.Rows) error {
+	err := s.run.Rows(ctx, s.run.db, func(rows *sql.Rows) error {
 		var sub Subscription
 		var r Retention
 		err := rows.Scan(&sub.Group, &sub.Topic, &r.IDs, &r.Dead, &r.Discarded, &r.ExpireVersions, &r.Stale)
@@ -46,7 +46,7 @@ func (s *Subscriptions) SetRetention(ctx context.Context, sub Subscription, r Re
 	if r.ExpireVersions {
 		expire = 1
 	}
-	_, err := s.Exec(ctx, s.db, `INSERT INTO seambus_retentions (grp, topic, ids, dead, discarded, expire_versions, stale, began_at)
+	_, err := s.run.Exec(ctx, s.run.db, `INSERT INTO seambus_retentions (grp, topic, ids, dead, discarded, expire_versions, stale, began_at)
 VALUES ($1, $2, $3, $4, $5, $6, $7, `+dialect.NowMicros+`)
 ON CONFLICT (grp, topic) DO UPDATE SET kept_from = `+keptFrom+`,
   ids = excluded.ids, dead = excluded.dead, discarded = excluded.discarded, stale = excluded.stale,
@@ -59,7 +59,7 @@ ON CONFLICT (grp, topic) DO UPDATE SET kept_from = `+keptFrom+`,
 func (s *Subscriptions) IDsKeptFrom(ctx context.Context, sub Subscription) (time.Time, error) {
 	var from, now int64
 	var retention time.Duration
-	err := s.Row(ctx, s.db, `SELECT kept_from, ids, `+dialect.NowMicros+` FROM seambus_retentions
+	err := s.run.Row(ctx, s.run.db, `SELECT kept_from, ids, `+dialect.NowMicros+` FROM seambus_retentions
 WHERE grp = $1 AND topic IN ($2, '') ORDER BY topic DESC LIMIT 1`, sub.Group, sub.Topic).Scan(&from, &retention, &now)
 	if retention > 0 {
 		from = max(from, now-retention.Microseconds())

@@ -21,7 +21,7 @@ func (s *Lists) Bound(ctx context.Context, f *Filter) (some bool, _ error) {
 	if err != nil {
 		return false, err
 	}
-	all, err := dbpool.Collect(ctx, s.slow, s.db, dbpool.Column[int64], q.String(), q.Args...)
+	all, err := dbpool.Collect(ctx, s.run.slow, s.run.db, dbpool.Column[int64], q.String(), q.Args...)
 	f.Only = &all
 	return len(all) > 0, err
 }
@@ -40,7 +40,7 @@ func (s *Lists) inTimeRange(ctx context.Context, columns string, f Filter, after
 		q.Add(` AND parked_at < ?`, dialect.Micros(f.Until))
 	}
 	var first, last int64
-	if err := s.slow.Row(ctx, s.db, q.String(), q.Args...).Scan(&first, &last); err != nil {
+	if err := s.run.slow.Row(ctx, s.run.db, q.String(), q.Args...).Scan(&first, &last); err != nil {
 		return nil, err
 	}
 	if f.Last == 0 || f.Last > last {
@@ -65,7 +65,7 @@ func (s *Lists) Scan(ctx context.Context, f *Filter, after int64, limit int, fn 
 		return err
 	}
 	var b Brief
-	return s.slow.Rows(ctx, s.db, func(rows *sql.Rows) error {
+	return s.run.slow.Rows(ctx, s.run.db, func(rows *sql.Rows) error {
 		var at int64
 		if err := rows.Scan(&b.Sequence, &b.Group, &b.Topic, &b.Reason, &b.Cause, &b.StaleVersion, &at); err != nil {
 			return err
@@ -79,7 +79,7 @@ func (s *Lists) Scan(ctx context.Context, f *Filter, after int64, limit int, fn 
 // Behind calls fn for each of these letters that holds its lane, with the number of later events that wait
 // there. It leaves out letters for which no event waits.
 func (s *Lists) Behind(ctx context.Context, letters []int64, fn func(letter int64, l Lane, waiting int)) error {
-	return s.slow.Rows(ctx, s.db, func(rows *sql.Rows) error {
+	return s.run.slow.Rows(ctx, s.run.db, func(rows *sql.Rows) error {
 		var letter int64
 		var l Lane
 		var waiting int
@@ -98,7 +98,7 @@ WHERE p.seq {in $1} AND p.holds = 1 AND w.state IN ` + waitingStates
 
 // Blocked calls fn with the sequence numbers of each of these dead letters and each event that it blocks.
 func (s *Lists) Blocked(ctx context.Context, deadLetters []int64, fn func(deadLetter, blocked int64)) error {
-	return s.slow.Rows(ctx, s.db, func(rows *sql.Rows) error {
+	return s.run.slow.Rows(ctx, s.run.db, func(rows *sql.Rows) error {
 		var deadLetter, blocked int64
 		if err := rows.Scan(&deadLetter, &blocked); err != nil {
 			return err

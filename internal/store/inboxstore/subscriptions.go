@@ -21,7 +21,7 @@ type Rate struct {
 func (s *History) Rates(ctx context.Context) (all []Rate, within time.Duration, err error) {
 	var rows int
 	var oldest time.Duration
-	all, err = dbpool.Collect(ctx, s.slow, s.db, func(row *sql.Rows) (r Rate, err error) {
+	all, err = dbpool.Collect(ctx, s.run.slow, s.run.db, func(row *sql.Rows) (r Rate, err error) {
 		var n int
 		var until int64
 		err = row.Scan(&r.Group, &r.Topic, &r.Handled, &n, &until)
@@ -37,15 +37,15 @@ func (s *History) Rates(ctx context.Context) (all []Rate, within time.Duration, 
 // same ones. To be fast, it looks only at the versions of keys and at a thousand events of each
 // source. So it may miss a topic.
 func (s *History) Subscriptions(ctx context.Context, fn func(group, topic string)) error {
-	err := s.eachPair(ctx, "seambus_versions", "topic", func(group, topic string) error {
+	err := s.run.eachPair(ctx, "seambus_versions", "topic", func(group, topic string) error {
 		fn(group, topic)
 		return nil
 	})
 	if err != nil {
 		return err
 	}
-	return s.eachPair(ctx, "seambus_inbox", "source", func(group, source string) error {
-		topics, err := dbpool.Collect(ctx, s.slow, s.db, dbpool.Column[string],
+	return s.run.eachPair(ctx, "seambus_inbox", "source", func(group, source string) error {
+		topics, err := dbpool.Collect(ctx, s.run.slow, s.run.db, dbpool.Column[string],
 			`SELECT DISTINCT topic FROM (SELECT topic FROM seambus_inbox WHERE grp = $1 AND source = $2 LIMIT 1000) sample`, group, source)
 		for _, topic := range topics {
 			fn(group, topic)

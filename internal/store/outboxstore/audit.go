@@ -11,7 +11,7 @@ import (
 )
 
 // AuditLog stores what operators have done.
-type AuditLog struct{ *database }
+type AuditLog struct{ run *database }
 
 // Note is an entry of the audit.
 type Note struct {
@@ -22,7 +22,7 @@ type Note struct {
 }
 
 func (s *AuditLog) note(ctx context.Context, x dialect.Execer, n Note) error {
-	_, err := s.Exec(ctx, x, `INSERT INTO seambus_outbox_audit (at, who, why, action, chosen, event_id, rows_changed)
+	_, err := s.run.Exec(ctx, x, `INSERT INTO seambus_outbox_audit (at, who, why, action, chosen, event_id, rows_changed)
 VALUES ({now}, $1, $2, $3, $4, $5, $6)`, n.By, n.Why, n.Action, n.Chosen, n.ID, n.Rows)
 	return err
 }
@@ -30,7 +30,7 @@ VALUES ({now}, $1, $2, $3, $4, $5, $6)`, n.By, n.Why, n.Action, n.Chosen, n.ID, 
 // NoteSweep writes an audit entry for an operator's sweep that deleted n rows.
 func (s *AuditLog) NoteSweep(ctx context.Context, by Note, n int64) error {
 	by.Action, by.Rows = string(Sweep), n
-	return s.note(ctx, s.db, by)
+	return s.note(ctx, s.run.db, by)
 }
 
 // NotePublished records that an operator publishes the events with these IDs without the outbox.
@@ -43,9 +43,9 @@ func (s *AuditLog) NotePublished(ctx context.Context, topic, source string, ids 
 		}
 		q.Add(`({now}, 'seambus publish', '', 'publish', ?, ?, 0)`, publishedAs(topic, source), id)
 	}
-	insert := s.Once(q.String())
-	return s.bounded.Pool.Do(ctx, func(ctx context.Context) error {
-		_, err := s.db.ExecContext(ctx, insert.Text, insert.Args(q.Args...)...)
+	insert := s.run.Once(q.String())
+	return s.run.bounded.Pool.Do(ctx, func(ctx context.Context) error {
+		_, err := s.run.db.ExecContext(ctx, insert.Text, insert.Args(q.Args...)...)
 		return err
 	})
 }
@@ -69,7 +69,7 @@ func (s *AuditLog) Latest(ctx context.Context, id string, before int64, limit in
 }
 
 func (s *AuditLog) notes(ctx context.Context, which string, args ...any) ([]Note, error) {
-	return dbpool.Collect(ctx, s.Runner, s.db, func(rows *sql.Rows) (n Note, err error) {
+	return dbpool.Collect(ctx, s.run.Runner, s.run.db, func(rows *sql.Rows) (n Note, err error) {
 		var at int64
 		err = rows.Scan(&n.Sequence, &at, &n.By, &n.Why, &n.Action, &n.Chosen, &n.ID, &n.Rows)
 		n.Time = dialect.Time(at)

@@ -13,7 +13,7 @@ import (
 )
 
 // Floors finds the numbers below which a relay need not search.
-type Floors struct{ *database }
+type Floors struct{ run *database }
 
 // Except for FinalAbove, these statements are for PostgreSQL only. They let a relay prove that no row
 // up to some number is pending, and notice when this proof no longer holds.
@@ -64,7 +64,7 @@ func sequenceOf(table string) string { return `to_regclass('` + table + `_seq_se
 
 // TopAbove returns the highest sequence number, or floor if no row is above it.
 func (s *Floors) TopAbove(ctx context.Context, floor int64) (top int64, e Epoch, err error) {
-	err = s.row(ctx, `SELECT coalesce((SELECT max(seq) FROM seambus_outbox WHERE seq > $1), $1), `+epochOf(`seambus_outbox`),
+	err = s.run.row(ctx, `SELECT coalesce((SELECT max(seq) FROM seambus_outbox WHERE seq > $1), $1), `+epochOf(`seambus_outbox`),
 		[]any{floor}, &top, &e.Numbers, &e.Operator)
 	return top, e, err
 }
@@ -86,16 +86,16 @@ func (s *Floors) Final(ctx context.Context, w *Writers, top int64, e Epoch) (int
 // FinalAbove is [Floors.Final] for the numbers above after, on any server. MySQL shows its locks only to
 // privileged users. There a dirty read finds the lowest pending row of the topics, whether it is committed or not.
 func (s *Floors) FinalAbove(ctx context.Context, w *Writers, topics TopicFilter, after, top int64) (final int64, err error) {
-	if s.Name() == dialect.Postgres {
+	if s.run.Name() == dialect.Postgres {
 		return s.Final(ctx, w, top, Epoch{})
 	}
-	tx, err := s.bounded.Pool.Begin(ctx, sql.LevelReadUncommitted)
+	tx, err := s.run.bounded.Pool.Begin(ctx, sql.LevelReadUncommitted)
 	if err != nil {
 		return 0, err
 	}
 	defer func() { tx.End(err) }()
 	text, args := topics.after(head, `SELECT coalesce(min(seq) - 1, $2)`+head+` AND seq > $1 AND seq <= $2`, []any{after, top})
-	err = tx.Do(func(ctx context.Context) error { return s.Row(ctx, tx.SQL, text, args...).Scan(&final) })
+	err = tx.Do(func(ctx context.Context) error { return s.run.Row(ctx, tx.SQL, text, args...).Scan(&final) })
 	return final, err
 }
 
@@ -103,7 +103,7 @@ func (s *Floors) FinalAbove(ctx context.Context, w *Writers, topics TopicFilter,
 // until its rows are visible. A prepared transaction may have had any name before. If the sequence
 // has a cache, any session may have an unused number.
 func (s *Floors) final(ctx context.Context, table string, w *Writers, top int64, e Epoch) (final int64, err error) {
-	open, err := collect(ctx, s.database, dbpool.Column[string], `SELECT CASE WHEN pid IS NULL THEN 'unknown' ELSE virtualtransaction END
+	open, err := collect(ctx, s.run, dbpool.Column[string], `SELECT CASE WHEN pid IS NULL THEN 'unknown' ELSE virtualtransaction END
 FROM pg_locks WHERE relation = CAST('`+table+`' AS regclass) AND mode = 'RowExclusiveLock'
   AND database = (SELECT oid FROM pg_database WHERE datname = current_database())
 UNION ALL SELECT 'unknown' FROM pg_sequence WHERE seqcache > 1 AND seqrelid = `+sequenceOf(table))
@@ -135,6 +135,6 @@ func counted(table, expression string) string {
 func (s *Floors) KeepsOldRows(ctx context.Context) (bool, error) {
 	const first = `(SELECT min(seq)` + head + `)`
 	var before, after int64
-	err := s.row(ctx, `SELECT `+first+`, `+counted(`seambus_outbox`, first), nil, new(any), &before, new(any), &after)
+	err := s.run.row(ctx, `SELECT `+first+`, `+counted(`seambus_outbox`, first), nil, new(any), &before, new(any), &after)
 	return after-before >= manyBlocks, err
 }

@@ -6,7 +6,7 @@ import (
 )
 
 // Topics tells which topics an outbox has. It only reads.
-type Topics struct{ *database }
+type Topics struct{ run *database }
 
 // topicRows is how many of the latest rows [Topics.Latest] reads.
 const topicRows = 1000
@@ -23,7 +23,7 @@ type Topic struct {
 // Latest returns the topics of the latest rows, sorted by name. A configuration does not name the
 // topics to which its program publishes, so the commands learn them here.
 func (s *Topics) Latest(ctx context.Context) ([]Topic, error) {
-	return collect(ctx, s.database, func(rows *sql.Rows) (t Topic, err error) {
+	return collect(ctx, s.run, func(rows *sql.Rows) (t Topic, err error) {
 		err = rows.Scan(&t.Name, &t.Waits, &t.Untimed)
 		return t, err
 	}, `SELECT topic, count(CASE WHEN state < 3 THEN 1 END) > 0,
@@ -35,7 +35,7 @@ GROUP BY topic ORDER BY topic`, topicRows)
 // Held returns the error of a held row for each topic. It may leave out topics if many rows are held.
 func (s *Topics) Held(ctx context.Context) (map[string]string, error) {
 	held := make(map[string]string)
-	_, err := collect(ctx, s.database, func(rows *sql.Rows) (topic string, err error) {
+	_, err := collect(ctx, s.run, func(rows *sql.Rows) (topic string, err error) {
 		var text string
 		err = rows.Scan(&topic, &text)
 		held[topic] = text
@@ -55,7 +55,7 @@ func (s *Topics) latestNames(ctx context.Context) (names []string, _ error) {
 
 // HasPublished reports whether the outbox still has a published row of a topic.
 func (s *Topics) HasPublished(ctx context.Context, topic string) (bool, error) {
-	found, err := collect(ctx, s.database, func(rows *sql.Rows) (one int, err error) {
+	found, err := collect(ctx, s.run, func(rows *sql.Rows) (one int, err error) {
 		err = rows.Scan(&one)
 		return one, err
 	}, `SELECT 1`+finishedOfTopic+` AND state = 3 AND topic = $1 LIMIT 1`, topic)
