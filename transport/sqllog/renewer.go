@@ -29,8 +29,8 @@ const (
 	// renewLeases names whole keys, so that MySQL locks no row of another process.
 	renewLeases = `UPDATE seambus_log_members {by key} SET expires_at = {later $1}
 WHERE (%s) AND expires_at > {now} AND expires_at < {later $1} {lock limit}`
-	membersOfTopics   = `SELECT topic, grp, member, {until expires_at} FROM seambus_log_members WHERE topic IN (%s) AND %s ORDER BY member`
-	positionsOfTopics = `SELECT o.topic, o.grp, o.part, o.position, o.owner, o.token, {end}, {instance} FROM seambus_log_positions o
+	membersOfTopics   = `SELECT topic, grp, member, {until expires_at} AS lease_left FROM seambus_log_members WHERE topic IN (%s) AND %s`
+	positionsOfTopics = `SELECT o.topic, o.grp, o.part, o.position, o.owner, o.token, {end} AS next, {instance} AS server_id FROM seambus_log_positions o
 JOIN seambus_log_partitions p ON p.topic = o.topic AND p.part = o.part WHERE o.topic IN (%s)`
 )
 
@@ -109,21 +109,26 @@ func (t renewer) renewOn(ctx context.Context, c *sql.Conn, members []*member) er
 		args = append(args, m.topic.name, m.group, m.name)
 	}
 	text := fmt.Sprintf(s.words.Replace(renewLeases), anyOf(2, len(members), "topic = $? AND grp = $? AND member = $?"))
-	if _, err := s.Exec(ctx, c, withLockLimit(text), args...); err != nil {
+	renewedAt := time.Since(began)
+	renewed, err := s.Exec(ctx, c, withLockLimit(text), args...)
+	if err != nil {
 		return err
 	}
-	var topics []any
 	groups := make(map[groupID]*renewal)
 	for _, m := range members {
-		topics = append(topics, m.topic.name)
 		groups[groupID{m.topic.name, m.group}] = &renewal{asked: time.Since(began), left: make(map[string]time.Duration)}
 	}
-	if err := s.readGroups(ctx, c, topics, groups); err != nil {
+	allRenewed := renewed == int64(len(members))
+	if err := t.readGroups(ctx, c, topicsOf(members), groups, allRenewed); err != nil {
 		return err
 	}
 	for _, m := range members {
 		if r := groups[groupID{m.topic.name, m.group}]; r.confirms(m) {
-			raise(&m.leaseEnds, r.asked+min(r.left[m.name], t.cfg.Lease))
+			ends := renewedAt + t.cfg.Lease
+			if !allRenewed {
+				ends = r.asked + min(r.left[m.name], t.cfg.Lease)
+			}
+			raise(&m.leaseEnds, ends)
 			m.renewal.Store(r)
 		} else {
 			m.regroup.Store(true)
@@ -133,30 +138,52 @@ func (t renewer) renewOn(ctx context.Context, c *sql.Conn, members []*member) er
 	return nil
 }
 
-// readGroups adds the living members and the positions to groups.
-func (s *store) readGroups(ctx context.Context, q dialect.Querier, topics []any, groups map[groupID]*renewal) error {
-	var id groupID
-	err := s.Rows(ctx, q, func(r *sql.Rows) error {
-		var name string
-		var left int64
-		err := r.Scan(&id.topic, &id.name, &name, &left)
-		if g := groups[id]; g != nil {
-			g.alive, g.left[name] = append(g.alive, name), time.Duration(left)*time.Microsecond
-		}
-		return err
-	}, fmt.Sprintf(membersOfTopics, list(1, len(topics)), onRoll), topics...)
+// memberRow is a row of membersOfTopics.
+type memberRow struct {
+	group groupID
+	name  string
+	left  int64 // of the lease, in microseconds
+}
+
+// positionRow is a row of positionsOfTopics.
+type positionRow struct {
+	group    groupID
+	position position
+	server   int64
+}
+
+// readGroups adds the live members and the positions to groups. If reuse is true, the rows may come from
+// a cache, in which the remaining lease times are outdated.
+func (t renewer) readGroups(ctx context.Context, q dialect.Querier, topics []any, groups map[groupID]*renewal, reuse bool) error {
+	s, among := t.store, list(1, len(topics))
+	run := func(ctx context.Context, scan func(*sql.Rows) error, text string, args ...any) error {
+		return s.Rows(ctx, q, scan, s.words.Replace(text), args...)
+	}
+	members, err := t.memberRows.read(ctx, run, cachedQuery[memberRow]{
+		text: fmt.Sprintf(membersOfTopics, among, onRoll), args: topics, compare: `topic, grp, member`, orderBy: ` ORDER BY member`,
+		fields: func(r *memberRow) []any { return []any{&r.group.topic, &r.group.name, &r.name, &r.left} },
+	}, reuse && s.Shared())
 	if err != nil {
 		return err
 	}
-	return s.Rows(ctx, q, func(r *sql.Rows) error {
-		var p position
-		var server int64
-		err := r.Scan(&id.topic, &id.name, &p.part, &p.position, &p.owner, &p.token, &p.end, &server)
-		if g := groups[id]; g != nil {
-			g.all, g.server = append(g.all, p), server
+	for _, r := range members {
+		if g := groups[r.group]; g != nil {
+			g.alive, g.left[r.name] = append(g.alive, r.name), time.Duration(r.left)*time.Microsecond
 		}
-		return err
-	}, fmt.Sprintf(s.words.Replace(positionsOfTopics), list(1, len(topics))), topics...)
+	}
+	positions, err := t.positionRows.read(ctx, run, cachedQuery[positionRow]{
+		text: fmt.Sprintf(positionsOfTopics, among), args: topics, compare: `topic, grp, part, position, owner, token, next, server_id`,
+		fields: func(r *positionRow) []any {
+			p := &r.position
+			return []any{&r.group.topic, &r.group.name, &p.part, &p.position, &p.owner, &p.token, &p.end, &r.server}
+		},
+	}, reuse && s.Shared())
+	for _, r := range positions {
+		if g := groups[r.group]; g != nil {
+			g.all, g.server = append(g.all, r.position), r.server
+		}
+	}
+	return err
 }
 
 // confirms reports whether m is alive and has all partitions that it reads, on the server that gave them.
