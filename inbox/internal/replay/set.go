@@ -10,6 +10,7 @@ import (
 
 	"github.com/seambus/seambus/internal/consume"
 	"github.com/seambus/seambus/internal/db/dbpool"
+	"github.com/seambus/seambus/internal/db/hint"
 	"github.com/seambus/seambus/internal/observe/sharedlog"
 	"github.com/seambus/seambus/internal/store/inboxstore"
 	"github.com/seambus/seambus/transport"
@@ -21,6 +22,8 @@ type Config struct {
 	Store *inboxstore.Store
 	Log   *sharedlog.Logger
 	Probe *dbpool.Probe
+	// Hints exchanges notifications with the replays of other processes. It may be nil.
+	Hints *hint.Channel
 	// Transact runs a function in a transaction, and again after a deadlock.
 	Transact func(context.Context, func(*sql.Tx) error) error
 	// ReadsPastKeys is true if the database user may read the tables of backfills.
@@ -41,6 +44,8 @@ type Set struct {
 	mu    sync.Mutex
 	wakes map[chan struct{}]struct{}
 	woken time.Time
+	// stopHints stops receiving notifications. It is set while wakes is not empty.
+	stopHints func()
 
 	survey survey
 }
@@ -92,19 +97,39 @@ func (s *Set) Wake() {
 	}
 }
 
-// listen returns a channel that receives a signal when this process may have made a replay due.
+// Announce is [Set.Wake] for the replays of all processes. It waits up to a second for the notification
+// to be sent, because the caller may be about to exit.
+func (s *Set) Announce(ctx context.Context) {
+	s.Wake()
+	s.cfg.Hints.Send(hint.Hint{Parts: hint.Anything})
+	s.cfg.Hints.Flush(ctx)
+}
+
+// listen returns a channel that receives a signal when a replay may have become due.
 func (s *Set) listen() chan struct{} {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	wake := make(chan struct{}, 1)
-	s.wakes[wake] = struct{}{}
+	if s.wakes[wake] = struct{}{}; len(s.wakes) == 1 {
+		ctx, cancel := context.WithCancel(context.Background())
+		var listening sync.WaitGroup
+		listening.Go(func() { s.cfg.Hints.ListenAlong(ctx, func(hint.Hint) { s.Wake() }) })
+		s.stopHints = func() {
+			cancel()
+			listening.Wait()
+		}
+	}
 	return wake
 }
 
 func (s *Set) unlisten(wake chan struct{}) {
 	s.mu.Lock()
-	defer s.mu.Unlock()
 	delete(s.wakes, wake)
+	last, stop := len(s.wakes) == 0, s.stopHints
+	s.mu.Unlock() // the listener calls Wake
+	if last {
+		stop()
+	}
 }
 
 func signal(wake chan struct{}) {

@@ -1,5 +1,5 @@
 // Package hint tells other processes that rows were committed, so that they need not wait for their
-// next poll. Relays, the transport sql and watchers use it. A hint is a notification of PostgreSQL.
+// next poll. Relays, the transport sql, watchers and replays use it. A hint is a notification of PostgreSQL.
 //
 //  1. A hint can fail, wait or be lost, and only the delay suffers: each receiver also polls. A hint is
 //     never part of a transaction that does work, because PostgreSQL commits the transactions with a

@@ -42,6 +42,20 @@ func (c *Channel) Listen(ctx context.Context, from Source, receive func(Hint)) {
 	leave()
 }
 
+// ListenAlong is [Channel.Listen] for a receiver that does not justify a connection of its own. It starts
+// when another channel listens on the same pool.
+func (c *Channel) ListenAlong(ctx context.Context, receive func(Hint)) {
+	if c == nil || virtualTime() {
+		return
+	}
+	for l := &hubOf(c.db).listener; !l.active(); {
+		if !sleep(ctx, time.Second) {
+			return
+		}
+	}
+	c.Listen(ctx, Source{}, receive)
+}
+
 // virtualTime reports whether the caller runs in a bubble of testing/synctest, whose clock has no
 // monotonic reading. That clock would stand still while a goroutine waits for the network, and programs
 // have tests in such bubbles from before relays listened.
@@ -83,6 +97,12 @@ type session struct {
 	members   []*member
 	interrupt context.CancelFunc // makes the connection follow a change of the members
 	stop      func()             // waits until the pool has its connection back
+}
+
+func (l *listener) active() bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.session != nil
 }
 
 func (l *listener) join(m *member) (leave func()) {
