@@ -94,7 +94,7 @@ func (c *Config) notInKit() (notes []Problem) {
 	for _, b := range c.brokers() {
 		remedy := ""
 		if b.Settings == nil {
-			remedy = "to check them, pass config.WithDrivers and their variables"
+			remedy = "to check its settings, pass config.WithDrivers and their variables"
 		}
 		text := "is replaced by the kit's broker, so only its size limit has an effect"
 		if c.limitsOf(b).MessageBytes == 0 {

@@ -18,6 +18,7 @@ import (
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/internal/broker"
 	"github.com/seambus/seambus/internal/claimcheck"
+	"github.com/seambus/seambus/internal/testkit/await"
 	"github.com/seambus/seambus/payload"
 	"github.com/seambus/seambus/transport"
 )
@@ -200,6 +201,20 @@ func TestLoadNeverReturnsAnotherPayload(t *testing.T) {
 	}
 }
 
+func TestReplayMakesAnExpiredReferenceReadable(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		bucket, b := new(claimcheck.Memory), newBroker()
+		c := newClient(t, payload.Store{Bucket: bucket})
+		publish(t, c, b, newMessage("a1", limit))
+		bucket.Delete(t.Context(), bucket.Names()[0])
+		await.Virtual(40 * day)
+		publish(t, c, b, newMessage("a1", limit), newMessage("a1", limit+1))
+		if err := c.Load(t.Context(), b.sent[0]); err != nil || len(b.sent[0].Payload) != limit {
+			t.Errorf("Load returned %v and %d bytes", err, len(b.sent[0].Payload))
+		}
+	})
+}
+
 func TestCheckNamesTheLimit(t *testing.T) {
 	c, limits := newClient(t, payload.Store{Bucket: new(claimcheck.Memory)}), newBroker().caps.Limits
 	largest, headers := &message.Message{Payload: make([]byte, payload.MaxBytes+1)}, newMessage("a1", limit)
@@ -253,30 +268,4 @@ func TestObjectsOutlastTheBrokersRetention(t *testing.T) {
 			}
 		})
 	}
-}
-
-func TestBudgetAlwaysAdmitsOnePayloadOfEachSubscription(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		budget := claimcheck.NewBudget(10)
-		a, b := budget.Open(), budget.Open()
-		var admitted []int
-		acquire := func(account *claimcheck.Account, size int) {
-			go func() {
-				if account.Acquire(t.Context(), size) == nil {
-					admitted = append(admitted, size)
-				}
-			}()
-			synctest.Wait()
-		}
-		acquire(a, 4)
-		acquire(a, 5)
-		acquire(a, 30)
-		acquire(a, 1) // it fits, but would starve the larger one
-		acquire(b, 20)
-		a.Release(4)
-		a.Release(5)
-		if synctest.Wait(); !slices.Equal(admitted, []int{4, 5, 20, 30}) {
-			t.Errorf("admitted %v", admitted)
-		}
-	})
 }

@@ -1,11 +1,12 @@
 // Package claimcheck moves payloads that are too large for the broker into a payload store, and back.
 //
 // Read in this order: reference.go defines what is published in place of a payload, client.go
-// uploads and downloads, publisher.go decides which messages need an upload, budget.go limits the
-// memory of downloads, and sweep.go deletes expired objects. memory.go is a bucket for tests.
+// uploads and downloads, publisher.go decides which messages need an upload, and sweep.go deletes
+// expired objects. memory.go is a bucket for tests.
 package claimcheck
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -90,20 +91,57 @@ func (c *Client) Load(ctx context.Context, msg *message.Message) error {
 	if err != nil {
 		return err
 	}
-	var data []byte
-	err = c.call(ctx, ref.Size, func(ctx context.Context) (err error) {
-		data, err = c.store.Bucket.Get(ctx, ref.Object, ref.Size+1) // one more, to notice a longer object
+	data, err := c.download(ctx, ref, ref.Object)
+	if errors.Is(err, event.ErrPermanent) {
+		data, err = c.downloadCopy(ctx, ref, err)
+	}
+	if err == nil {
+		ref.restore(msg, data)
+	}
+	return err
+}
+
+func (c *Client) download(ctx context.Context, ref reference, name string) (data []byte, _ error) {
+	err := c.call(ctx, ref.Size, func(ctx context.Context) (err error) {
+		data, err = c.store.Bucket.Get(ctx, name, ref.Size+1) // one more, to notice a longer object
 		return err
 	})
 	switch {
 	case errors.Is(err, payload.ErrNotFound):
-		return permanent("the payload is missing from the payload store: object %s has expired or was erased, or the producer uses another store", ref.Object)
-	case err != nil:
-		return err
-	case !ref.matches(data):
-		return permanent("the payload in the payload store has the wrong digest: object %s was changed after the upload", ref.Object)
+		return nil, permanent("the payload is missing from the payload store: object %s has expired or was erased, or the producer uses another store", name)
+	case err == nil && !ref.matches(data):
+		return nil, permanent("the payload in the payload store has the wrong digest: object %s was changed after the upload", name)
 	}
-	ref.restore(msg, data)
+	return data, err
+}
+
+// downloadCopy looks for the latest other upload of the payload, so that a replay from the outbox makes a
+// dead letter readable again. If there is none, it returns cause.
+func (c *Client) downloadCopy(ctx context.Context, ref reference, cause error) ([]byte, error) {
+	var latest string
+	err := c.call(ctx, 0, func(ctx context.Context) error {
+		return c.store.Bucket.List(ctx, ref.Object[:len(PrefixOf(""))], func(name string) error {
+			if ref.hasCopy(name) {
+				latest = max(latest, name)
+			}
+			return nil
+		})
+	})
+	if err != nil || latest == "" {
+		return nil, cmp.Or(err, cause)
+	}
+	return c.download(ctx, ref, latest)
+}
+
+// Err returns the cause of a current outage, or nil. An old failure says nothing, because the events that
+// needed the store may have been discarded.
+func (c *Client) Err() error {
+	if c == nil {
+		return nil
+	}
+	if failure := c.failure.Load(); failure != nil && time.Since(failure.at) < 3*time.Minute {
+		return failure
+	}
 	return nil
 }
 

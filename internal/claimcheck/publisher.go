@@ -35,6 +35,15 @@ func (c *Client) Check(limits transport.Limits, topic string, msg *message.Messa
 	return limits.Check(sample.replace(msg))
 }
 
+// Widen returns caps with the size limit that applies to a service with a payload store.
+func Widen(caps transport.Capabilities) transport.Capabilities {
+	if caps.Limits.MessageBytes > 0 {
+		caps.Limits.MessageBytes = max(caps.Limits.MessageBytes, payload.MaxBytes)
+		caps.Limits.Size = func(msg *message.Message) int { return len(msg.Payload) }
+	}
+	return caps
+}
+
 func exceeds(limits transport.Limits, msg *message.Message) bool {
 	return limits.MessageBytes > 0 && len(msg.Payload) > referenceBytes && limits.Bytes(msg) > limits.MessageBytes
 }

@@ -10,6 +10,7 @@ import (
 	"fmt"
 	"maps"
 	"regexp"
+	"strings"
 	"time"
 
 	"github.com/ThreeDotsLabs/watermill/message"
@@ -47,7 +48,7 @@ func Size(msg *message.Message) int {
 
 func newReference(owner, topic string, msg *message.Message, now time.Time) reference {
 	digest := digestOf(msg.Payload)
-	name := fmt.Sprintf("%s%s-%s-%s-%s.bin", PrefixOf(cmp.Or(msg.Metadata[event.MetaID], msg.UUID)), now.UTC().Format(dayLayout), owner, digest[:32], TopicName(topic))
+	name := fmt.Sprintf("%s%s-%s-%s-%s.bin", PrefixOf(cmp.Or(msg.Metadata[event.MetaID], msg.UUID)), now.UTC().Format(dayLayout), owner, digest[:nameDigestDigits], TopicName(topic))
 	return reference{Object: name, Size: len(msg.Payload), SHA256: digest, ContentType: msg.Metadata[header.ContentType]}
 }
 
@@ -58,7 +59,7 @@ var errInvalid = event.Contract(event.Disclose(errors.New("the reference to the 
 func parseReference(msg *message.Message) (ref reference, _ error) {
 	text, marked := bytes.CutPrefix(msg.Payload, []byte(marker))
 	if !marked || json.Unmarshal(text, &ref) != nil || !objectName.MatchString(ref.Object) ||
-		ref.Size < 0 || ref.Size > payload.MaxBytes || ref.ContentType == header.ReferenceType {
+		len(ref.SHA256) != 2*sha256.Size || ref.Size < 0 || ref.Size > payload.MaxBytes || ref.ContentType == header.ReferenceType {
 		return reference{}, errInvalid
 	}
 	return ref, nil
@@ -66,6 +67,11 @@ func parseReference(msg *message.Message) (ref reference, _ error) {
 
 func (r reference) matches(data []byte) bool {
 	return len(data) == r.Size && digestOf(data) == r.SHA256
+}
+
+// hasCopy reports whether name is that of another object with the same content.
+func (r reference) hasCopy(name string) bool {
+	return name != r.Object && objectName.MatchString(name) && strings.Contains(name, "-"+r.SHA256[:nameDigestDigits]+"-")
 }
 
 // replace returns a copy of msg that contains r.
@@ -89,11 +95,12 @@ func (r reference) restore(msg *message.Message, data []byte) {
 // objects by the ID, and a sweep needs only the rest of the name. A later upload of the same event, as in a
 // replay, has another day, so a sweep cannot delete it by mistake.
 const (
-	namePrefix  = "seambus/"
-	dayLayout   = "20060102"
-	ownerDigits = 12
-	topicSyntax = `[A-Za-z0-9._-]{1,100}`
-	nameSyntax  = `\A` + namePrefix + `[0-9a-f]{2}/[0-9a-f]{30}-([0-9]{8})-([0-9a-f]{12})-[0-9a-f]{32}-(` + topicSyntax + `)\.bin`
+	namePrefix       = "seambus/"
+	dayLayout        = "20060102"
+	ownerDigits      = 12
+	nameDigestDigits = 32
+	topicSyntax      = `[A-Za-z0-9._-]{1,100}`
+	nameSyntax       = `\A` + namePrefix + `[0-9a-f]{2}/[0-9a-f]{30}-([0-9]{8})-([0-9a-f]{12})-[0-9a-f]{32}-(` + topicSyntax + `)\.bin`
 )
 
 var (

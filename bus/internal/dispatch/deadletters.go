@@ -48,6 +48,9 @@ func (s *Subscription) blocksKey(msg *message.Message, key string) bool {
 // otherwise a rollback would drop the stored events of the newer release.
 func (s *Subscription) Read(msg *message.Message) (err error) {
 	defer recoverPanic(&err)
+	if err := s.Payloads.Load(msg.Context(), msg); err != nil {
+		return err
+	}
 	event.Attach(msg, s.EnvelopeReader())
 	env, err := event.Of(msg)
 	if err != nil {

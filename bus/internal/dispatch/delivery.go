@@ -30,6 +30,9 @@ type delivery struct {
 	ctx   context.Context // of msg, regardless of what middleware does to it
 	state *consume.State
 
+	payloadBytes int   // acquired from the payload pool
+	payloadErr   error // why msg still contains a reference instead of its payload
+
 	// Filters set these fields.
 	ticket outage.Ticket       // the circuit breaker's permission for the attempt
 	onEnd  func(finished bool) // from Subscription.Delivered

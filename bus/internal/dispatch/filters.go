@@ -5,6 +5,7 @@ import (
 	"sync/atomic"
 
 	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/internal/claimcheck"
 	"github.com/seambus/seambus/internal/consume"
 	"github.com/seambus/seambus/internal/flow/stopping"
 	"github.com/seambus/seambus/internal/swap"
@@ -36,7 +37,7 @@ func notifyDelivered(sub *Subscription) filter {
 func warnUnencrypted(sub *Subscription, r *reporter) filter {
 	return func(d *delivery) (result, bool) {
 		// A replayed event says nothing about what its producer does now.
-		if d.replayed() || !consume.ExpectsEncryption(sub.Keys()) {
+		if d.replayed() || !consume.ExpectsEncryption(sub.Keys()) || claimcheck.IsReference(d.msg) {
 			return next()
 		}
 		env, err := event.Of(d.msg)
@@ -52,7 +53,7 @@ func warnUnencrypted(sub *Subscription, r *reporter) filter {
 // ackIgnored acknowledges events whose type the subscription ignores.
 func ackIgnored(sub *Subscription) filter {
 	return func(d *delivery) (result, bool) {
-		if env, err := event.Of(d.msg); err == nil && sub.ignores(d.msg, env) {
+		if env, err := event.Of(d.msg); err == nil && d.payloadErr == nil && sub.ignores(d.msg, env) {
 			return ack(consume.Ignored), true
 		}
 		return next()

@@ -54,7 +54,7 @@ func chooseBatching(b *batchers) guard {
 		return guard{}
 	}
 	return guard{acquire: func(d *delivery) error {
-		d.batched = !crashloop.IsSuspect(d.attempt.Crashes) && !d.ticket.Alone && b.accepts(d.msg)
+		d.batched = !crashloop.IsSuspect(d.attempt.Crashes) && !d.ticket.Alone && d.payloadErr == nil && b.accepts(d.msg)
 		return nil
 	}}
 }

@@ -81,6 +81,19 @@ func (h *health) recordRetry(d *delivery, v consume.Verdict) {
 	}
 }
 
+// recordPayloadOutage records that an event is waiting for the payload store.
+func (h *health) recordPayloadOutage(d *delivery, v consume.Verdict) {
+	// The error is not wrapped, because it must not make the process unready.
+	h.stall.Blocked(errors.New("large events are waiting: "+errtext.Clean(v.Cause)), v.Delay)
+	if h.monitor == nil {
+		return
+	}
+	if !d.replayed() {
+		h.monitor.Retrying.Note(envelopeOf(d.msg), v)
+	}
+	h.monitor.Failed(consume.ExampleOf(envelopeOf(d.msg), v.Cause), true)
+}
+
 // wasAttempted is false if the event was only postponed or interrupted.
 func wasAttempted(v consume.Verdict, err error) bool {
 	return v.Action != consume.Release && !errors.Is(err, consume.ErrPostponed)

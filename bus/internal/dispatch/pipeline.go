@@ -29,6 +29,7 @@ func (c *consumer) buildStages() {
 		warnWithoutKey(c.sub, c.reporter),              // only logs
 		awaitMigration(c.migration),                    // released: the previous broker has earlier events
 		awaitLongDelay(c.longDelays),                   // retried: the event is not due yet
+		awaitPayload(c.settler, c.health),              // retried: the payload store is down
 		noteKeptResult(c.results),                      // only tells the transport that a first step is done
 		awaitDatabase(c.database),                      // blocks while the inbox's database is down
 		ackMigrated(c.migration),                       // duplicate: finished on the other broker
@@ -54,6 +55,7 @@ func (c *consumer) buildStages() {
 // Shutdown and the loss of a lease cancel the message's context, which ends every wait below.
 func (c *consumer) deliver(d *delivery) (err error) {
 	defer recoverPanic(&err)
+	defer c.payloads.release(d)
 	if err := c.receive(d); err != nil { // fails only if the delivery is already canceled
 		return err
 	}

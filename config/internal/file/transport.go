@@ -217,6 +217,11 @@ func (d *decoder) blockOf(whole string, p parts, key string, at origin) *node {
 		if d.standsIn(key, p.scheme) && !at.trusted && isPlain(p.password) { // every driver refuses it
 			d.wrong(block, key, "", errPlainSecret)
 		}
+		for _, q := range p.query { // the size limit follows from these, even without a driver
+			if slices.Contains([]string{"max_message_bytes", "message_bytes", "fanout"}, q.name) && !p.doubt.Has(q.name) {
+				block.set([]string{q.name}, &node{kind: scalar, text: q.value, at: at})
+			}
+		}
 		return block
 	}
 	t := base(reflect.TypeOf(s))

@@ -26,6 +26,8 @@ type Options struct {
 	FirstStart bool
 	// Budget limits the messages that are read ahead. If it is nil, the transport has a budget of its own.
 	Budget *readahead.Budget
+	// Payloads limits the large events that an inbox replays at once. If it is nil, there is no limit.
+	Payloads *readahead.PayloadPool
 	// Handlers is how many messages can be handled at once, if that is less than the concurrency.
 	Handlers int
 	// ReadsOnly says that nothing changes a payload, so a delivery needs no copy of it.

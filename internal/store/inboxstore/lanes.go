@@ -265,6 +265,8 @@ type Head struct {
 	// Partial is true if the event is large or cannot be decoded. [Lanes.Head] then returns the
 	// whole event, or the error.
 	Partial bool
+	// Size is that of the whole payload.
+	Size int
 }
 
 // headColumns leaves out large payloads, because hundreds of heads may wait in memory. A lane with a
@@ -289,7 +291,7 @@ func (s *Lanes) Heads(ctx context.Context, leases []Lease, limits bool) (map[str
 		if h.Parked, err = scanParked(withMore{rows, []any{&server, &exempt, &size, &token}}); err != nil && h.Message == nil {
 			return err
 		}
-		h.Server, h.Exempt, h.Partial = server, exempt, err != nil || len(h.Message.Payload) < size
+		h.Server, h.Exempt, h.Size, h.Partial = server, exempt, size, err != nil || len(h.Message.Payload) < size
 		if token == tokens[h.Lane] {
 			heads[h.Lane] = &h
 		}
