@@ -8,6 +8,7 @@ import (
 	"io"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -18,6 +19,7 @@ import (
 
 	"github.com/seambus/seambus/internal/db/dialect"
 	"github.com/seambus/seambus/internal/observe/metrics"
+	"github.com/seambus/seambus/internal/safetext/errtext"
 )
 
 type metricsFlags struct {
@@ -39,7 +41,8 @@ With --config, it also queries the broker and exports the result of seambus stat
 
 With --listen, it serves the metrics on /metrics instead. /healthz succeeds while the process runs, and /readyz returns 503 while the
 database cannot be read; the log contains the cause. During a database outage, seambus_outbox_reader_up and seambus_inbox_reader_up are 0
-and all other metrics are absent.`,
+and that database's other metrics are absent. With several config files, the command fails and /readyz returns 503 only if none of the
+services can be read.`,
 		Example: `  seambus metrics --config seambus.yaml --listen 127.0.0.1:9464
   SEAMBUS_DSN=postgres://shop@db/shop seambus metrics --prefix seambus_,mail_`,
 		RunE: f.run,
@@ -107,14 +110,14 @@ func (f *metricsFlags) addTables(c *cobra.Command, e *exposition, w *watched) (e
 	switch len(w.loaded) {
 	case 0:
 		all, err := f.tables(c)
-		return errors.Join(err, e.add(e.provider, all, f.every))
+		return errors.Join(err, e.add(e.provider, "", all, f.every))
 	case 1:
-		return e.add(e.provider, w.loaded[0].stores, f.every)
+		return e.add(e.provider, "", w.loaded[0].stores, f.every)
 	}
 	for _, s := range w.loaded {
 		p, err := e.newProvider(prometheus.Labels{metrics.LabelService: s.uniqueName})
 		if err == nil {
-			err = e.add(p, s.stores, f.every)
+			err = e.add(p, s.uniqueName, s.stores, f.every)
 		}
 		if err != nil {
 			return err
@@ -156,6 +159,7 @@ type exposition struct {
 	stores    []store
 	sources   []*source
 	errOut    io.Writer
+	looking   sync.WaitGroup // for the status, if it is read only once
 
 	showsErrors bool // in the label error
 }
@@ -171,8 +175,9 @@ func (e *exposition) newProvider(labels prometheus.Labels) (*sdkmetric.MeterProv
 	return p, nil
 }
 
-// add adds the metrics of tables. Tables that services share are reported once.
-func (e *exposition) add(p *sdkmetric.MeterProvider, all []store, every time.Duration) error {
+// add adds the metrics of tables. Tables that services share are reported once. service is empty
+// unless there are several.
+func (e *exposition) add(p *sdkmetric.MeterProvider, service string, all []store, every time.Duration) error {
 	for _, s := range all {
 		if slices.ContainsFunc(e.stores, func(o store) bool { return o.source == s.source && o.set == s.set && o.prefix == s.prefix }) {
 			continue
@@ -182,10 +187,12 @@ func (e *exposition) add(p *sdkmetric.MeterProvider, all []store, every time.Dur
 		if err != nil {
 			return err
 		}
-		add := map[string]func(*sdkmetric.MeterProvider, *sql.DB, store, time.Duration) error{
+		add := map[string]func(*sdkmetric.MeterProvider, *source, *sql.DB, store, time.Duration) error{
 			dialect.SetOutbox: e.addOutbox, dialect.SetInbox: e.addInbox, dialect.SetLog: e.addLog,
 		}[s.set]
-		if err := add(p, db, s, every); err != nil {
+		from := &source{service: service}
+		e.sources = append(e.sources, from)
+		if err := add(p, from, db, s, every); err != nil {
 			return err
 		}
 	}
@@ -203,12 +210,18 @@ func (e *exposition) close() error {
 	return errors.Join(errs...)
 }
 
-// print writes the metrics once. If one cannot be read, it writes none and returns an error.
+// print writes the metrics once. If no service can be read, it writes none and returns an error.
 func (e *exposition) print(ctx context.Context, out io.Writer) error {
-	e.errOut = io.Discard // errors are returned instead
-	if err := e.refresh(ctx); err != nil {
+	errOut := e.errOut
+	e.errOut = io.Discard // errors are returned or printed below instead
+	usable, err := e.refresh(ctx)
+	if !usable {
 		return err
 	}
+	if err != nil {
+		sayf(errOut, "seambus: %s\n", errtext.Clean(err))
+	}
+	e.looking.Wait()
 	families, err := e.registry.Gather()
 	if err != nil {
 		return err

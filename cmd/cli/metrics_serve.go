@@ -21,12 +21,12 @@ func (e *exposition) handler() http.Handler {
 	mux := http.NewServeMux()
 	figures := promhttp.HandlerFor(e.registry, promhttp.HandlerOpts{MaxRequestsInFlight: 10})
 	mux.HandleFunc("GET /metrics", func(w http.ResponseWriter, r *http.Request) {
-		_ = e.refresh(context.WithoutCancel(r.Context())) // the metrics reader_up show errors
+		_, _ = e.refresh(context.WithoutCancel(r.Context())) // the metrics reader_up show errors
 		figures.ServeHTTP(w, r)
 	})
 	mux.HandleFunc("GET /healthz", func(w http.ResponseWriter, _ *http.Request) { sayf(w, "ok\n") })
 	mux.HandleFunc("GET /readyz", func(w http.ResponseWriter, r *http.Request) {
-		if err := e.refresh(context.WithoutCancel(r.Context())); err != nil {
+		if usable, _ := e.refresh(context.WithoutCancel(r.Context())); !usable {
 			http.Error(w, "a database cannot be read; see the log", http.StatusServiceUnavailable)
 			return
 		}

@@ -5,6 +5,7 @@ import (
 	"database/sql"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -26,17 +27,25 @@ import (
 
 // source is something that has metrics: an outbox, the inbox, or the tables of the transport sql.
 type source struct {
-	what string
-	read func(context.Context) error // may return a recent result
-	wait func()                      // until a running read has ended
-	down atomic.Bool
+	what    string
+	service string                      // empty unless there are several
+	read    func(context.Context) error // may return a recent result
+	wait    func()                      // until a running read has ended
+	down    atomic.Bool
+}
+
+func (s *source) String() string {
+	if s.service == "" {
+		return s.what
+	}
+	return s.service + ": " + s.what
 }
 
 // addOutbox adds the metrics of an outbox. The database may start after this process, so the first
 // read opens everything.
-func (e *exposition) addOutbox(p *sdkmetric.MeterProvider, db *sql.DB, at store, every time.Duration) error {
+func (e *exposition) addOutbox(p *sdkmetric.MeterProvider, s *source, db *sql.DB, at store, every time.Duration) error {
 	var op *outbox.Operator // created by the first read; the Reader makes one call at a time
-	s := &source{what: "outbox " + at.name}
+	s.what = "outbox " + at.name
 	reader := metrics.NewReader(every, func(ctx context.Context) (metrics.Unpublished, error) {
 		err := at.ping(ctx, db)
 		if err == nil && at.optional {
@@ -53,15 +62,14 @@ func (e *exposition) addOutbox(p *sdkmetric.MeterProvider, db *sql.DB, at store,
 	})
 	s.read = func(ctx context.Context) error { _, err := reader.Read(ctx); return err }
 	s.wait = reader.Wait
-	e.sources = append(e.sources, s)
 	_, err := metrics.ObserveOutbox(p, at.name, reader.Last)
 	return err
 }
 
 // addInbox adds the metrics of the inbox, if there is an inbox.
-func (e *exposition) addInbox(p *sdkmetric.MeterProvider, db *sql.DB, at store, every time.Duration) error {
+func (e *exposition) addInbox(p *sdkmetric.MeterProvider, s *source, db *sql.DB, at store, every time.Duration) error {
 	var in *inbox.Inbox
-	s := &source{what: "inbox"}
+	s.what = "inbox"
 	reader := metrics.NewReader(every, func(ctx context.Context) (map[string]metrics.Parked, error) {
 		err := at.ping(ctx, db)
 		if err == nil {
@@ -78,14 +86,13 @@ func (e *exposition) addInbox(p *sdkmetric.MeterProvider, db *sql.DB, at store, 
 	})
 	s.read = func(ctx context.Context) error { _, err := reader.Read(ctx); return err }
 	s.wait = reader.Wait
-	e.sources = append(e.sources, s)
 	_, err := metrics.ObserveInbox(p, reader.Last)
 	return err
 }
 
 // addLog adds the metric of the transport sql: how long each group has had no running process.
-func (e *exposition) addLog(p *sdkmetric.MeterProvider, db *sql.DB, at store, every time.Duration) error {
-	s := &source{what: "tables of the sql transport"}
+func (e *exposition) addLog(p *sdkmetric.MeterProvider, s *source, db *sql.DB, at store, every time.Duration) error {
+	s.what = "tables of the sql transport"
 	reader := metrics.NewReader(every, func(ctx context.Context) (map[metrics.GroupID]time.Duration, error) {
 		var groups []loggroups.Group
 		err := at.ping(ctx, db)
@@ -100,7 +107,6 @@ func (e *exposition) addLog(p *sdkmetric.MeterProvider, db *sql.DB, at store, ev
 	})
 	s.read = func(ctx context.Context) error { _, err := reader.Read(ctx); return err }
 	s.wait = reader.Wait
-	e.sources = append(e.sources, s)
 	_, err := metrics.ObserveLog(p, reader.Last)
 	return err
 }
@@ -134,25 +140,29 @@ func (e *exposition) tell(s *source, err error) error {
 	isDown := err != nil && !errors.Is(err, metrics.ErrAbsent)
 	switch was := s.down.Swap(isDown); {
 	case isDown && !was:
-		sayf(e.errOut, "seambus: %s cannot be read: %s\n", s.what, errtext.Clean(err))
+		sayf(e.errOut, "seambus: %s cannot be read: %s\n", s, errtext.Clean(err))
 	case was && !isDown:
-		sayf(e.errOut, "seambus: %s can be read again\n", s.what)
+		sayf(e.errOut, "seambus: %s can be read again\n", s)
 	}
 	return err
 }
 
 // refresh reads all sources at the same time, so that a database that does not answer costs only
-// one timeout. It returns all errors.
-func (e *exposition) refresh(ctx context.Context) error {
+// one timeout. It returns all errors. usable is true if all sources of at least one service were read.
+func (e *exposition) refresh(ctx context.Context) (usable bool, _ error) {
 	errs := make([]error, len(e.sources))
 	var wg sync.WaitGroup
 	for i, s := range e.sources {
 		wg.Go(func() {
 			if err := s.read(ctx); err != nil && !errors.Is(err, metrics.ErrAbsent) {
-				errs[i] = fmt.Errorf("%s cannot be read: %w", s.what, err)
+				errs[i] = fmt.Errorf("%s cannot be read: %w", s, err)
 			}
 		})
 	}
 	wg.Wait()
-	return errors.Join(slices.DeleteFunc(errs, func(err error) bool { return err == nil })...)
+	failed := make(map[string]bool)
+	for i, s := range e.sources {
+		failed[s.service] = failed[s.service] || errs[i] != nil
+	}
+	return len(failed) == 0 || slices.Contains(slices.Collect(maps.Values(failed)), false), errors.Join(errs...)
 }

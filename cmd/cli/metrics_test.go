@@ -194,14 +194,15 @@ func TestScrapeOfSilentDatabasesEndsBeforePrometheusGivesUp(t *testing.T) {
 		defer e.close()
 		provider, err := e.newProvider(nil)
 		succeeds(t, err)
-		succeeds(t, e.add(provider, []store{{set: dialect.SetOutbox, name: "orders"}, {set: dialect.SetInbox}, {set: dialect.SetLog}}, time.Second))
+		succeeds(t, e.add(provider, "", []store{{set: dialect.SetOutbox, name: "orders"}, {set: dialect.SetInbox}, {set: dialect.SetLog}}, time.Second))
 		began, w := time.Now(), httptest.NewRecorder()
 		e.handler().ServeHTTP(w, httptest.NewRequest(http.MethodGet, "/metrics", nil))
 		if took := time.Since(began); took > 8*time.Second { // Prometheus waits for 10
 			t.Errorf("a scrape took %v", took)
 		}
 		wantText(t, w.Body.String(), `seambus_outbox_reader_up{outbox="orders"} 0`, "seambus_inbox_reader_up 0")
-		wantText(t, fmt.Sprint(e.refresh(t.Context())), "outbox orders cannot be read: ", "inbox cannot be read: ")
+		_, err = e.refresh(t.Context())
+		wantText(t, fmt.Sprint(err), "outbox orders cannot be read: ", "inbox cannot be read: ")
 	})
 }
 

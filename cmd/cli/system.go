@@ -33,6 +33,7 @@ type systemFiles struct {
 	own     ownDrivers
 	retired []transport.Subscription // in addition to those of each file
 	timeout time.Duration            // default: system.Timeout
+	pings   bool                     // a database that does not answer a ping in time counts as unreadable
 }
 
 // compare reads the files and asks their servers. It changes nothing, and leaves no connection open.
@@ -72,7 +73,7 @@ func (f systemFiles) source(file string) (*system.Source, error) {
 		Brokers:   make(map[string]func(context.Context) (system.Broker, error)),
 	}
 	for name := range cfg.Databases {
-		to.Databases[name] = func(ctx context.Context) (system.Database, error) { return s.database(ctx, name) }
+		to.Databases[name] = func(ctx context.Context) (system.Database, error) { return s.database(ctx, name, f.pings) }
 	}
 	for name := range transportsOf(cfg) {
 		to.Brokers[name] = func(ctx context.Context) (system.Broker, error) { return s.broker(ctx, name) }
@@ -80,7 +81,7 @@ func (f systemFiles) source(file string) (*system.Source, error) {
 	return to, err
 }
 
-func (s *loadedService) database(ctx context.Context, name string) (system.Database, error) {
+func (s *loadedService) database(ctx context.Context, name string, ping bool) (system.Database, error) {
 	p, err := (&connection{config: s.file}).configured(s.config, name)
 	if err != nil {
 		return system.Database{}, err
@@ -93,6 +94,11 @@ func (s *loadedService) database(ctx context.Context, name string) (system.Datab
 		return system.Database{}, err
 	}
 	dbpool.Of(db).OnlyInspect()
+	if ping {
+		if err := fleet.Ping(ctx, db); err != nil {
+			return system.Database{}, errors.Join(err, db.Close())
+		}
+	}
 	return system.Database{DB: db, PoolSize: dbpool.Of(db).Connections().Size(), Close: db.Close}, nil
 }
 

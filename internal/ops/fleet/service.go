@@ -38,6 +38,8 @@ type Tables struct {
 	DB *sql.DB
 	// Database is the name of DB in the service. Name is that of an outbox.
 	Database, Set, Prefix, Name string
+	// OnServer is false for SQLite, where a ping would create a missing file.
+	OnServer bool
 }
 
 // Outbox is an outbox of a [Service].
@@ -73,13 +75,15 @@ func Of(name string, in *inbox.Inbox, outboxes ...*outbox.Operator) Service {
 
 // InboxOf returns an inbox that is open.
 func InboxOf(in *inbox.Inbox) *Inbox {
-	return &Inbox{Inbox: in, At: Tables{DB: in.DB(), Set: dialect.SetInbox, Prefix: dialect.DefaultPrefix}, Open: ready(in)}
+	at := Tables{DB: in.DB(), Set: dialect.SetInbox, Prefix: dialect.DefaultPrefix, OnServer: dialect.Name(in.Dialect()) != dialect.SQLite}
+	return &Inbox{Inbox: in, At: at, Open: ready(in)}
 }
 
 // OutboxOf returns an outbox that is open.
 func OutboxOf(op *outbox.Operator) *Outbox {
 	db, prefix := outboxstore.Lent(op).Tables()
-	return &Outbox{Operator: op, At: Tables{DB: db, Set: dialect.SetOutbox, Prefix: prefix, Name: op.Name()}, Relays: true, Open: ready(op)}
+	at := Tables{DB: db, Set: dialect.SetOutbox, Prefix: prefix, Name: op.Name(), OnServer: outboxstore.Lent(op).Shared()}
+	return &Outbox{Operator: op, At: at, Relays: true, Open: ready(op)}
 }
 
 func ready[T any](handle T) func(context.Context) (T, error) {

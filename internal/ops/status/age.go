@@ -104,10 +104,13 @@ func (w *Watcher) readAges(ctx context.Context, facts []Facts) {
 	ctx, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
 	var waiting, empty []question
-	producers := sync.OnceValues(func() ([]producer, error) { return w.producers(ctx) })
+	producers := sync.OnceValues(func() ([]producer, error) { return w.producers(ctx, facts) })
 	for i := range facts {
 		s, f := &w.services[i], &facts[i]
 		settings := sync.OnceValues(func() (*inboxstore.Reader, error) {
+			if isSilent(f.InboxErr) { // another timeout would use up the time of the other services
+				return nil, f.InboxErr
+			}
 			in, err := s.Inbox.Open(ctx)
 			if err != nil {
 				return nil, err
@@ -220,10 +223,6 @@ func ageAt(t time.Time) time.Duration {
 
 // compare runs a search in all outboxes, and returns why its result may be too young.
 func (q question) compare(ctx context.Context, s *search) (doubt string, _ error) {
-	in, err := q.service.Inbox.Open(ctx)
-	if err != nil {
-		return "", err
-	}
 	settings, err := q.settings()
 	if err != nil {
 		return "", err
@@ -231,7 +230,18 @@ func (q question) compare(ctx context.Context, s *search) (doubt string, _ error
 	if err = s.begin(ctx, settings.Of(q.Topic, q.Group), brokerName(q.service)); err != nil {
 		return "", err
 	}
-	producers, err := q.producers()
+	producers, unreadable := q.producers()
+	doubt, err = q.searchOutboxes(ctx, s, producers)
+	// An outbox that cannot be read does not matter if the others explain the broker's count.
+	if unreadable != nil && (err != nil || doubt != "" || s.broker.Lag < 0) {
+		s.unexplained = false
+		return "", unreadable
+	}
+	return doubt, err
+}
+
+func (q question) searchOutboxes(ctx context.Context, s *search, producers []producer) (doubt string, _ error) {
+	in, err := q.service.Inbox.Open(ctx)
 	if err != nil {
 		return "", err
 	}
@@ -286,13 +296,22 @@ func (q question) doubtQuiet(producers []producer) string {
 }
 
 // producers returns the outboxes that can be read, and the first error of the others.
-func (w *Watcher) producers(ctx context.Context) (readable []producer, first error) {
+// It does not wait again for those that have already timed out in this reading.
+func (w *Watcher) producers(ctx context.Context, facts []Facts) (readable []producer, first error) {
+	ctx, cancel := context.WithTimeout(ctx, patience)
+	defer cancel()
 	for i := range w.services {
 		s := &w.services[i]
-		for _, box := range s.Outboxes {
-			r, err := follow(ctx, box)
-			if first = cmp.Or(first, err); err == nil {
+		for j, box := range s.Outboxes {
+			var r *outboxstore.Reader
+			err := facts[i].Outboxes[j].Err
+			if !isSilent(err) {
+				r, err = follow(ctx, box)
+			}
+			if err == nil {
 				readable = append(readable, producer{r, box, s})
+			} else if first == nil {
+				first = fmt.Errorf("%s: %w", Place{Service: s.Name, Outbox: box.At.Name}.Where(), err)
 			}
 		}
 	}
@@ -304,11 +323,7 @@ func follow(ctx context.Context, box *fleet.Outbox) (*outboxstore.Reader, error)
 	if err != nil {
 		return nil, err
 	}
-	r, err := outboxstore.Follow(ctx, op)
-	if err != nil {
-		return nil, fmt.Errorf("outbox %s: %w", op.Name(), err)
-	}
-	return r, nil
+	return outboxstore.Follow(ctx, op)
 }
 
 // hasOtherProducer reports whether one of the latest events that the group has got from the broker is in

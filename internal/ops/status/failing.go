@@ -1,6 +1,7 @@
 package status
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -81,26 +82,31 @@ func (f *Facts) readFailing(ctx context.Context, in *inbox.Inbox) error {
 	for i := range f.Inbox {
 		subs[i] = inboxstore.Subscription{Group: f.Inbox[i].Group, Topic: f.Inbox[i].Topic}
 	}
+	for _, sub := range f.Declared { // a new group is not in the inbox until a process has reached the broker
+		if f.activity(sub) == nil {
+			subs = append(subs, inboxstore.Subscription{Group: sub.Group, Topic: sub.Topic})
+		}
+	}
 	reported, err := inboxstore.NewSummaries(in.DB(), kind).Reported(ctx, subs)
 	denied := dialect.TroubleOf(err) == dialect.Denied
 	if err != nil && !denied {
 		return fmt.Errorf("inbox: read the failing events: %w", err)
 	}
 	f.Failing = make(map[transport.Subscription]FailingFacts)
-	for i, sub := range subs {
+	for _, sub := range subs {
+		at := transport.Subscription{Topic: sub.Topic, Group: sub.Group}
 		found := FailingFacts{Failing: reported[sub].Failing, Members: reported[sub].Members, Silent: reported[sub].Silent, Denied: denied}
-		if err := found.read(ctx, inspector, &f.Inbox[i]); dialect.TroubleOf(err) == dialect.Denied {
+		if err := found.read(ctx, inspector, sub, cmp.Or(f.activity(at), new(inbox.Activity))); dialect.TroubleOf(err) == dialect.Denied {
 			found.Denied = true
 		} else if err != nil {
 			return fmt.Errorf("inbox: read the failing events of group %q: %w", sub.Group, err)
 		}
-		f.Failing[transport.Subscription{Topic: sub.Topic, Group: sub.Group}] = found
+		f.Failing[at] = found
 	}
 	return nil
 }
 
-func (f *FailingFacts) read(ctx context.Context, inspector *inboxstore.Inspector, a *inbox.Activity) error {
-	sub := inboxstore.Subscription{Group: a.Group, Topic: a.Topic}
+func (f *FailingFacts) read(ctx context.Context, inspector *inboxstore.Inspector, sub inboxstore.Subscription, a *inbox.Activity) error {
 	if a.Waiting > 0 {
 		parked, err := inspector.FailingParked(ctx, sub)
 		if err != nil {
@@ -195,9 +201,9 @@ func (g *Group) judgeTroubles(in *inbox.Activity, handled, now time.Time) {
 }
 
 // judgeSilent names the processes that no longer reach the inbox's database.
-func (g *Group) judgeSilent(all []inboxstore.Silent) {
-	if g.silent = all; len(all) > 0 {
-		g.note(Warning, "silent", silentText(all))
+func (g *Group) judgeSilent() {
+	if len(g.silent) > 0 {
+		g.note(Warning, "silent", silentText(g.silent))
 	}
 }
 

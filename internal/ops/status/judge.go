@@ -12,6 +12,7 @@ import (
 	"github.com/seambus/seambus/internal/db/dialect"
 	"github.com/seambus/seambus/internal/events/recurrence"
 	"github.com/seambus/seambus/internal/safetext/errtext"
+	"github.com/seambus/seambus/internal/store/inboxstore"
 	"github.com/seambus/seambus/transport"
 )
 
@@ -130,7 +131,7 @@ func judgeGroup(f *Facts, sub transport.Subscription, now time.Time) *Group {
 	if g.Inbox == nil {
 		progress = broker.Advanced
 	}
-	g.Processes, g.work = failing.Members, workOf(failing.Members)
+	g.Processes, g.silent, g.work = failing.Members, failing.Silent, workOf(failing.Members)
 	g.judgeOverdue(progress)
 	g.judgeFlow(in, progress, now)
 	g.addInbox(in)
@@ -146,7 +147,7 @@ func judgeGroup(f *Facts, sub transport.Subscription, now time.Time) *Group {
 	}
 	g.judgeTransaction(broker.GroupState)
 	g.judgeCopies(broker.Copies)
-	g.judgeSilent(failing.Silent)
+	g.judgeSilent()
 	g.judgeEncryption()
 	// This is only a warning, because the user of a healthy service may lack the right for the search.
 	if broker.MissingErr != nil && broker.Err == nil {
@@ -241,6 +242,10 @@ func (g *Group) judgeFlow(in *inbox.Activity, progress, now time.Time) {
 		g.note(Critical, "stopped", "The group has no live members on this service's broker. If it belongs to another service, add that service's "+
 			"config file, which shows whether the group is paused or retired. Otherwise start the service. If the topic has "+
 			"moved to another broker, check that all producers have moved, and see seambus log remove.")
+	case g.Members == 0 && g.runningHost(in) != "":
+		g.note(Critical, "stopped", "The group has no live members on the broker, but "+g.runningHost(in)+" has just reported to the inbox. "+
+			"Unless that process was killed in the last 90 seconds, it is running and cannot reach the broker or join the group. "+
+			"Check its /readyz and logs, and its broker address, credentials and network.")
 	case g.Members == 0 && g.isNew():
 		g.note(Critical, "stopped", "The group has no live members, and its inbox has no record of it. If the group is new, "+
 			"start its service after seambus create, and after its backfill if it needs one.")
@@ -268,6 +273,19 @@ func (g *Group) judgeFlow(in *inbox.Activity, progress, now time.Time) {
 	case g.repaired > groupLimit && in.Dead == 0:
 		g.note(Warning, "retrying", "Events stored by a repair were published more than 3 minutes ago, and have not been handled yet. See seambus waiting list.")
 	}
+}
+
+// runningHost returns a process that still reports to the inbox, or an empty string.
+func (g *Group) runningHost(in *inbox.Activity) string {
+	if in.Reported != nil && in.Reported.Members <= 0 {
+		return ""
+	}
+	for i := range g.Processes {
+		if host := g.Processes[i].Host; !slices.ContainsFunc(g.silent, func(s inboxstore.Silent) bool { return s.Host == host }) {
+			return host
+		}
+	}
+	return ""
 }
 
 // judgeTransaction is about events that the group cannot read. The other rules leave their age out.

@@ -12,6 +12,7 @@ import (
 
 	"github.com/jackc/pgx/v5/pgconn"
 
+	"github.com/seambus/seambus/inbox"
 	"github.com/seambus/seambus/internal/consume"
 	"github.com/seambus/seambus/internal/db/dialect"
 	"github.com/seambus/seambus/internal/ops/system"
@@ -87,6 +88,28 @@ func TestGroupIsNotCalledStoppedWhileItsDatabaseIsReadOnly(t *testing.T) {
 		f.Broker.Groups = map[transport.Subscription]GroupFacts{sub: {}}
 		if g := Judge([]Facts{f}, time.Now()).Groups[0]; g.Level < Unknown || g.has("stopped") != c.stopped {
 			t.Errorf("%+v: the group has %v", c, g.Problems)
+		}
+	}
+}
+
+func TestGroupWhoseProcessesRunIsNotToldToStartThem(t *testing.T) {
+	t.Parallel()
+	sub := transport.Subscription{Topic: "orders", Group: "mail"}
+	for name, c := range map[string]struct {
+		reporting int
+		silent    []inboxstore.Silent
+		want      string
+	}{
+		"running":         {1, nil, "cannot reach the broker"},
+		"silent":          {1, []inboxstore.Silent{{Host: "a/1"}}, "Start its service"},
+		"killed long ago": {0, nil, "Start its service"},
+	} {
+		f := Facts{Service: "shop", HasInbox: true}
+		f.Inbox = []inbox.Activity{{Subscription: inbox.Subscription{Topic: sub.Topic, Group: sub.Group}, Reported: &transport.GroupState{Members: c.reporting}}}
+		f.Failing = map[transport.Subscription]FailingFacts{sub: {Members: []consume.Member{{Host: "a/1"}}, Silent: c.silent}}
+		f.Broker.Groups = map[transport.Subscription]GroupFacts{sub: {}}
+		if p := Judge([]Facts{f}, time.Now()).Problems[0]; p.Kind != "stopped" || !strings.Contains(p.Text, c.want) {
+			t.Errorf("%s: got %v, want %q", name, p, c.want)
 		}
 	}
 }

@@ -53,8 +53,11 @@ func (f *OutboxFacts) readSchedules(ctx context.Context, op *outbox.Operator) (e
 	return err
 }
 
-func (f *Facts) readInbox(ctx context.Context, s *fleet.Service) error {
-	f.Inbox, f.Parked, f.Failing = nil, nil, nil
+func (f *Facts) readInbox(ctx context.Context, s *fleet.Service, servers *pings) error {
+	f.Inbox, f.Parked, f.Failing, f.InboxReadOnly = nil, nil, nil, false
+	if err := servers.silent(ctx, &s.Inbox.At); err != nil {
+		return err
+	}
 	in, err := s.Inbox.Open(ctx)
 	if err == nil {
 		f.Inbox, err = in.Activities(ctx)
@@ -98,12 +101,16 @@ func unpublished(ctx context.Context, s *fleet.Service, topic string) transport.
 }
 
 // askBroker asks about all groups of a service at once. f.Broker has the previous answers.
-func (w *Watcher) askBroker(ctx context.Context, s *fleet.Service, f *Facts) BrokerFacts {
+func (w *Watcher) askBroker(ctx context.Context, s *fleet.Service, f *Facts, producers func() ([]producer, error)) BrokerFacts {
 	b := BrokerFacts{Groups: make(map[transport.Subscription]GroupFacts)}
 	if s.Broker == nil {
 		return b
 	}
-	ctx, cancel := context.WithTimeout(ctx, patience)
+	timeout := patience
+	if len(w.services) > 1 && f.hasSilentDatabase() { // the broker may be in that database
+		timeout = fleet.PingTimeout
+	}
+	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	listed, err := s.Broker.Groups(ctx)
 	if b.Err = err; err != nil {
@@ -113,10 +120,6 @@ func (w *Watcher) askBroker(ctx context.Context, s *fleet.Service, f *Facts) Bro
 	for _, sub := range listed {
 		subs[sub] = true
 	}
-	producers := sync.OnceValue(func() []producer {
-		readable, _ := w.producers(ctx) // each of the others has the error in its own line
-		return readable
-	})
 	var mu sync.Mutex
 	var wg sync.WaitGroup
 	for sub := range subs {

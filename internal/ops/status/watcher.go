@@ -68,8 +68,9 @@ func (w *Watcher) Look(ctx context.Context) *Report {
 	var compared comparison
 	wg.Go(func() { compared = w.compareServices(ctx) })
 	facts := w.readTables(ctx, true)
+	producers := sync.OnceValues(func() ([]producer, error) { return w.producers(ctx, facts) })
 	for i := range facts {
-		wg.Go(func() { facts[i].Broker = w.askBroker(ctx, &w.services[i], &facts[i]) })
+		wg.Go(func() { facts[i].Broker = w.askBroker(ctx, &w.services[i], &facts[i], producers) })
 	}
 	wg.Wait()
 	w.readAges(ctx, facts)
@@ -111,6 +112,7 @@ func (w *Watcher) readTables(ctx context.Context, failedToo bool) []Facts {
 	facts, hangs := slices.Clone(w.facts), w.hangs()
 	w.mu.Unlock()
 	var wg sync.WaitGroup
+	servers := pings{enabled: len(facts) > 1}
 	for i := range facts {
 		s, f := &w.services[i], &facts[i]
 		if hangs {
@@ -120,11 +122,15 @@ func (w *Watcher) readTables(ctx context.Context, failedToo bool) []Facts {
 		for j, source := range s.Outboxes {
 			if box := &f.Outboxes[j]; box.Err == nil || failedToo {
 				*box = OutboxFacts{Name: source.At.Name, Topics: slices.Clone(box.Topics)}
-				wg.Go(func() { box.Err = box.read(ctx, source) })
+				wg.Go(func() {
+					if box.Err = servers.silent(ctx, &source.At); box.Err == nil {
+						box.Err = box.read(ctx, source)
+					}
+				})
 			}
 		}
 		if s.Inbox != nil && (f.InboxErr == nil || failedToo) {
-			wg.Go(func() { f.InboxErr = f.readInbox(ctx, s) })
+			wg.Go(func() { f.InboxErr = f.readInbox(ctx, s, &servers) })
 		}
 	}
 	wg.Wait()

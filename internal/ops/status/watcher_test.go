@@ -75,7 +75,7 @@ func TestAFailedSearchForDeletedPartsIsAWarning(t *testing.T) {
 		errors.New("access denied"): "warning unchecked {0 0s 1}",
 	} {
 		f := Facts{Declared: []transport.Subscription{mail}}
-		f.Broker = new(Watcher).askBroker(t.Context(), &fleet.Service{Broker: owned(unsearchable{err})}, &f)
+		f.Broker = new(Watcher).askBroker(t.Context(), &fleet.Service{Broker: owned(unsearchable{err})}, &f, nil)
 		r := Judge([]Facts{f}, time.Now())
 		if got := summary(r); got != want {
 			t.Errorf("%v: got %q, want %q", err, got, want)
