@@ -49,6 +49,7 @@ func (s *supervised) start(subscribe func(*bus.Bus, *mortal)) *mortal {
 		for _, arg := range args {
 			if source, _ := arg.Value.(string); strings.HasPrefix(source, "/shop") && strings.Contains(text, "seambus_attempts") {
 				s.marks.Add(1)
+				break
 			}
 		}
 		return nil
@@ -203,7 +204,7 @@ func TestEventsCostStatementsOnlyForAWhileAfterACrash(t *testing.T) {
 			s.publish(int64(4 + 3*round))
 			await.Virtual(5 * time.Minute)
 			p = s.start(subscribe)
-			expect("for an event from before a second crash", 4, 4+3*round)
+			expect("for an event from before a second crash", 3, 4+3*round)
 			s.publish(int64(5 + 3*round))
 			expect("for a later event", 0, 5+3*round)
 			await.Virtual(8 * time.Minute)

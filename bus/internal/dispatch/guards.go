@@ -54,7 +54,7 @@ func chooseBatching(b *batchers) guard {
 		return guard{}
 	}
 	return guard{acquire: func(d *delivery) error {
-		d.batched = !crashloop.IsSuspect(d.attempt.Crashes) && !d.ticket.Alone && d.payloadErr == nil && b.accepts(d.msg)
+		d.batched = !d.crash.Apart(d.attempt.Crashes) && !d.ticket.Alone && d.payloadErr == nil && b.accepts(d.msg)
 		return nil
 	}}
 }
@@ -67,7 +67,7 @@ func takeToken(rate *rateLimit, b *breaker, sub *Subscription) guard {
 	}
 	return guard{
 		acquire: func(d *delivery) error {
-			d.permit = ratelimit.NewPermit(!sub.Batches && !crashloop.IsSuspect(d.attempt.Crashes))
+			d.permit = ratelimit.NewPermit(!sub.Batches && !d.crash.Apart(d.attempt.Crashes))
 			// The breaker may have opened while the event was waiting.
 			if !rate.await(d.ctx, d.permit) || !d.ticket.Alone && b.isOpen() {
 				return consume.Uncounted(errNoToken)
@@ -128,9 +128,6 @@ func markCall(crashes *crashloop.Tracker) guard {
 	}
 	return guard{
 		acquire: func(d *delivery) error { return crashes.Mark(d.ctx, &d.crash) },
-		release: func(d *delivery) {
-			r := d.result
-			d.crash.Unmark(r.err == nil && r.outcome != consume.Delayed && r.outcome != consume.Held)
-		},
+		release: func(d *delivery) { d.crash.Unmark(d.result.outcome, d.result.err) },
 	}
 }

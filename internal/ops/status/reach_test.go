@@ -41,20 +41,20 @@ func TestDatabaseThatHangsDoesNotAffectOtherServices(t *testing.T) {
 		await.Virtual(10 * time.Second)
 		s.broker.lag = 1
 		w, began := NewWatcher([]fleet.Service{billing, s.service}), time.Now()
-		r := w.Look(t.Context())
+		r := w.Look(s.t.Context())
 		if took := time.Since(began); took > 2*fleet.PingTimeout {
-			t.Errorf("the reading took %v", took)
+			s.t.Errorf("the reading took %v", took)
 		}
 		if lines := r.Lines(); len(lines) != 1 || lines[0].Service != "billing" || lines[0].Kind != "unreachable" {
-			t.Errorf("got %v, want one line about billing", lines)
+			s.t.Errorf("got %v, want one line about billing", lines)
 		}
 		if g := r.Groups[0]; g.Level != Fine || g.Lag != 1 || g.Oldest < 10*time.Second {
-			t.Errorf("the healthy group has %+v and %v", g.GroupState, g.Problems)
+			s.t.Errorf("the healthy group has %+v and %v", g.GroupState, g.Problems)
 		}
 
 		s.broker.lag = 2 // the second message may come from billing
-		if g := w.Look(t.Context()).Groups[0]; g.Level != Unknown || !strings.Contains(g.Problems[0].Text, "billing") {
-			t.Errorf("got %v, want an unknown age because of billing", g.Problems)
+		if g := w.Look(s.t.Context()).Groups[0]; g.Level != Unknown || !strings.Contains(g.Problems[0].Text, "billing") {
+			s.t.Errorf("got %v, want an unknown age because of billing", g.Problems)
 		}
 	})
 }

@@ -39,3 +39,24 @@
   new: '_ = errSkipped'
   package: bus
   test: TestMiddlewareSkipsOnlyEventsThatHaveNotFailed
+
+- promise: Full concurrency returns as soon as a suspect survives.
+  file: bus/internal/dispatch/crashloop/tracker.go
+  old: 't.probation.end()'
+  new: '_ = t'
+  package: bus
+  test: TestConcurrencyReturnsWhenASuspectSurvives
+
+- promise: Suspects that crashed after their release are not released again.
+  file: bus/internal/dispatch/crashloop/tracker.go
+  old: ' && released.Crashes == 0'
+  new: ''
+  package: bus
+  test: TestSuspectsAreNotReleasedTwice
+
+- promise: Crash tracking costs a few statements per batch.
+  file: inbox/crashmarks.go
+  old: 'MaxKeys: store.MaxSet'
+  new: 'MaxKeys: 1'
+  package: bus
+  test: TestCrashTrackingCostsAFewStatementsPerBatch

@@ -26,6 +26,7 @@ type History struct {
 	Disturbances []Disturbance
 	Cuts         []Cut
 	Isolations   []Isolation
+	CrashLoops   []CrashLoop
 	SlowKeys     []SlowKey
 	Shutdowns    []Shutdown
 	Comparisons  []Comparison

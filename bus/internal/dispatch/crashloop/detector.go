@@ -17,7 +17,7 @@ const (
 	// The heartbeat interval doubles from the first value to the second. A process in a crash loop is
 	// short-lived, so its run expires within seconds, while a stable one sends two statements per minute.
 	firstInterval, maxInterval = time.Second, time.Minute
-	// Marks make a backlog of batches ten times slower, and most crashes are not caused by an event, so
+	// Marks cost three statements per call or batch, and most crashes are not caused by an event, so
 	// calls are marked only after a second crash, for markFor. A single crash is remembered for
 	// keepSingle, because an event may need longer than markFor to crash the next process.
 	markFor, keepSingle = 15 * time.Minute, 6 * time.Hour

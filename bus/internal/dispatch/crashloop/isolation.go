@@ -6,16 +6,15 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/seambus/seambus/internal/consume"
 	"github.com/seambus/seambus/internal/flow/clock"
 )
 
 // Isolation keeps suspects apart within one process, so that the next crash implicates as few events
-// as possible. It consists of two locks: a turn, which only suspects take, and a barrier, which every
-// call passes and which an event's last call closes. Both locks expire, so that a hanging handler
-// cannot stop the process.
+// as possible. It consists of two locks: a turn, which only suspects with at least two crashes take,
+// and a barrier, which every call passes and which an event's last call closes. Both locks expire, so
+// that a hanging handler cannot stop the process.
 type Isolation struct {
-	turn chan struct{} // contains an element while a suspect is being handled
+	turn turn
 
 	maxWait   time.Duration
 	active    atomic.Int64                  // calls that have entered in shared mode
@@ -26,47 +25,9 @@ type Isolation struct {
 // NewIsolation returns the locks for one process. maxWait limits how long an event's last call waits
 // for other calls, and how long those wait for it.
 func NewIsolation(maxWait time.Duration) *Isolation {
-	i := &Isolation{turn: make(chan struct{}, 1), maxWait: maxWait}
+	i := &Isolation{turn: newTurn(), maxWait: maxWait}
 	i.leave = func() { i.active.Add(-1) }
 	return i
-}
-
-// takeTurn waits until no other suspect is being handled. The turn lasts until end is called, but at
-// most for ttl. queue is a semaphore that limits the waiting suspects; if it is full, takeTurn returns
-// [consume.ErrPostponed].
-func (i *Isolation) takeTurn(ctx context.Context, queue chan struct{}, ttl time.Duration) (end func(), err error) {
-	if err := i.awaitTurn(ctx, queue); err != nil {
-		return nil, err
-	}
-	release := sync.OnceFunc(func() { <-i.turn })
-	timer := time.AfterFunc(ttl, release)
-	return func() {
-		timer.Stop()
-		release()
-	}, nil
-}
-
-func (i *Isolation) awaitTurn(ctx context.Context, queue chan struct{}) error {
-	if ctx.Err() != nil {
-		return context.Cause(ctx)
-	}
-	select {
-	case i.turn <- struct{}{}:
-		return nil
-	default:
-	}
-	select {
-	case queue <- struct{}{}:
-		defer func() { <-queue }()
-	default:
-		return consume.ErrPostponed
-	}
-	select {
-	case i.turn <- struct{}{}:
-		return nil
-	case <-ctx.Done():
-		return context.Cause(ctx)
-	}
 }
 
 // enterShared waits while an exclusive call is running.
