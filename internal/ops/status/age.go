@@ -298,8 +298,6 @@ func (q question) doubtQuiet(producers []producer) string {
 // producers returns the outboxes that can be read, and the first error of the others.
 // It does not wait again for those that have already timed out in this reading.
 func (w *Watcher) producers(ctx context.Context, facts []Facts) (readable []producer, first error) {
-	ctx, cancel := context.WithTimeout(ctx, patience)
-	defer cancel()
 	for i := range w.services {
 		s := &w.services[i]
 		for j, box := range s.Outboxes {

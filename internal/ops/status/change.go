@@ -118,7 +118,7 @@ func (f *Facts) movedTo(ctx context.Context, s *fleet.Service, sub transport.Sub
 }
 
 // skippedStep says why the file's broker may lack events of a group, or returns nil.
-func (f *Facts) skippedStep(ctx context.Context, s *fleet.Service, sub transport.Subscription, producers func() ([]producer, error)) error {
+func (f *Facts) skippedStep(ctx context.Context, s *fleet.Service, sub transport.Subscription, producers func() []producer) error {
 	if f.Transports == nil || f.activity(sub) == nil {
 		return nil
 	}
@@ -134,8 +134,7 @@ func (f *Facts) skippedStep(ctx context.Context, s *fleet.Service, sub transport
 		return err
 	}
 	if route.Transport == stored.From && !stored.Dropped { // only an event would have told the group
-		readable, _ := producers() // each of the others has the error in its own line
-		if stored.Dropped, err = hasMoved(ctx, readable, sub.Topic, stored.Transport); err != nil {
+		if stored.Dropped, err = hasMoved(ctx, producers(), sub.Topic, stored.Transport); err != nil {
 			return err
 		}
 	}

@@ -101,7 +101,7 @@ func unpublished(ctx context.Context, s *fleet.Service, topic string) transport.
 }
 
 // askBroker asks about all groups of a service at once. f.Broker has the previous answers.
-func (w *Watcher) askBroker(ctx context.Context, s *fleet.Service, f *Facts, producers func() ([]producer, error)) BrokerFacts {
+func (w *Watcher) askBroker(ctx context.Context, s *fleet.Service, f *Facts, all []Facts) BrokerFacts {
 	b := BrokerFacts{Groups: make(map[transport.Subscription]GroupFacts)}
 	if s.Broker == nil {
 		return b
@@ -120,6 +120,10 @@ func (w *Watcher) askBroker(ctx context.Context, s *fleet.Service, f *Facts, pro
 	for _, sub := range listed {
 		subs[sub] = true
 	}
+	producers := sync.OnceValue(func() []producer {
+		readable, _ := w.producers(ctx, all) // each of the others has the error in its own line
+		return readable
+	})
 	var mu sync.Mutex
 	var wg sync.WaitGroup
 	for sub := range subs {

@@ -68,9 +68,8 @@ func (w *Watcher) Look(ctx context.Context) *Report {
 	var compared comparison
 	wg.Go(func() { compared = w.compareServices(ctx) })
 	facts := w.readTables(ctx, true)
-	producers := sync.OnceValues(func() ([]producer, error) { return w.producers(ctx, facts) })
 	for i := range facts {
-		wg.Go(func() { facts[i].Broker = w.askBroker(ctx, &w.services[i], &facts[i], producers) })
+		wg.Go(func() { facts[i].Broker = w.askBroker(ctx, &w.services[i], &facts[i], facts) })
 	}
 	wg.Wait()
 	w.readAges(ctx, facts)
