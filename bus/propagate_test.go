@@ -3,6 +3,7 @@ package bus_test
 import (
 	"context"
 	"errors"
+	"fmt"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -56,4 +57,25 @@ func TestReservedHeaderCannotPropagate(t *testing.T) {
 	if _, err := bus.New(broker, bus.WithPropagatedHeaders("ce_id")); !errors.Is(err, bus.ErrConfig) || !strings.Contains(err.Error(), "reserved") {
 		t.Errorf("got %v, want a configuration error about the reserved name", err)
 	}
+}
+
+func TestBatchContextInheritsOnlyAHeaderThatAllItsEventsShare(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		k := bustest.New(t, bustest.WithBus(bus.WithPropagatedHeaders("tenant")))
+		bus.HandleBatch(k.Bus(), hookedParcels, "g", func(ctx context.Context, all []shipped) (err error) {
+			for _, e := range all {
+				err = errors.Join(err, k.Outbox().Record(ctx, inbox.Tx(ctx), lostParcels, arrived{e.City}))
+			}
+			return err
+		}, bus.WithBatchWait(time.Second))
+		k.Start()
+		for n, tenant := range []string{"a", "a", "b", "b"} {
+			k.SetHeader("tenant", tenant)
+			k.Publish(hookedParcels, shipped{Order: fmt.Sprint(n), City: tenant})
+		}
+		k.Settle()
+		k.Recorded().Key("a").Header("tenant", "a").Want(2)
+		k.Recorded().Key("b").Header("tenant", "b").Want(2)
+	})
 }

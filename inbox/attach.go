@@ -115,17 +115,23 @@ func (a *attached) Delay(msg *message.Message, d time.Duration) (bool, error) {
 	return a.in.delayMessage(msg, d, false)
 }
 
-func (a *attached) Letters(hold bool) event.DeadLetters { return busLetters{a, hold} }
+func (a *attached) Letters(hold bool, hook consume.Hook) event.DeadLetters {
+	return busLetters{a, hold, hook}
+}
 
 type busLetters struct {
 	sub  *attached
 	hold bool
+	hook consume.Hook
 }
 
 func (l busLetters) Put(ctx context.Context, letter *event.DeadLetter) error {
 	o := putOptions{holds: l.hold && letter.Key != ""}
 	if mayRedriveAutomatically(ctx) {
 		o.unreadableBy = l.sub.reader
+	}
+	if l.hook != nil {
+		o.hook = &hookRun{fn: l.hook}
 	}
 	return l.sub.in.put(ctx, letter, o)
 }

@@ -44,9 +44,10 @@ func (in *Inbox) Put(ctx context.Context, letter *event.DeadLetter) error {
 
 // putOptions says how a dead letter is stored.
 type putOptions struct {
-	holds        bool   // it blocks its key
-	inRouter     bool   // the caller is a plain router
-	unreadableBy string // the process that could not read the event, or empty; see [store.Marks]
+	holds        bool     // it blocks its key
+	inRouter     bool     // the caller is a plain router
+	unreadableBy string   // the process that could not read the event, or empty; see [store.Marks]
+	hook         *hookRun // nil if no dead-letter hook applies
 }
 
 func (in *Inbox) put(ctx context.Context, letter *event.DeadLetter, o putOptions) error {
@@ -91,27 +92,40 @@ func (in *Inbox) put(ctx context.Context, letter *event.DeadLetter, o putOptions
 
 // putDead stores a dead letter, if the state of its event allows it.
 func (in *Inbox) putDead(ctx context.Context, letter *store.Parked, o putOptions) (stored bool, err error) {
-	err = in.transactFenced(ctx, func(tx *sql.Tx) error {
-		p := *letter
-		err := in.store.Parked.ChangeToLetter(ctx, tx, &p, func(r store.Record) (err error) {
-			if err := in.refuseLetter(ctx, tx, &p, r); err != nil {
-				return err
-			}
-			if stored, err = in.giveUp(ctx, tx, &p, r); err != nil || !stored || o.unreadableBy == "" {
-				return err
-			}
-			return in.store.Marks.Set(ctx, tx, p.Event(), o.unreadableBy)
-		})
-		if err != nil || stored || o.inRouter || consume.From(ctx) == nil {
-			return err
-		}
-		return in.refuseUnpublished(ctx, tx, letter.Event()) // the subscription would acknowledge it as a duplicate
+	if o.hook != nil {
+		return in.putDeadWithHook(ctx, letter, o)
+	}
+	return in.putDeadAlone(ctx, letter, o)
+}
+
+// putDeadAlone stores a dead letter in a transaction in which no hook runs.
+func (in *Inbox) putDeadAlone(ctx context.Context, letter *store.Parked, o putOptions) (stored bool, err error) {
+	err = in.transactFenced(ctx, func(tx *sql.Tx) (err error) {
+		stored, err = in.writeDead(ctx, tx, letter, o)
+		return err
 	})
 	return stored, err
 }
 
+func (in *Inbox) writeDead(ctx context.Context, tx *sql.Tx, letter *store.Parked, o putOptions) (stored bool, err error) {
+	p := *letter
+	err = in.store.Parked.ChangeToLetter(ctx, tx, &p, func(r store.Record) (err error) {
+		if err := in.refuseLetter(ctx, tx, &p, r); err != nil {
+			return err
+		}
+		if stored, err = in.giveUp(ctx, tx, &p, r, o.hook); err != nil || !stored || o.unreadableBy == "" {
+			return err
+		}
+		return in.store.Marks.Set(ctx, tx, p.Event(), o.unreadableBy)
+	})
+	if err != nil || stored || o.inRouter || consume.From(ctx) == nil {
+		return stored, err
+	}
+	return false, in.refuseUnpublished(ctx, tx, letter.Event()) // the subscription would acknowledge it as a duplicate
+}
+
 // giveUp writes the letter of a locked event that has the record r.
-func (in *Inbox) giveUp(ctx context.Context, tx *sql.Tx, p *store.Parked, r store.Record) (stored bool, err error) {
+func (in *Inbox) giveUp(ctx context.Context, tx *sql.Tx, p *store.Parked, r store.Record, hook *hookRun) (stored bool, err error) {
 	if stored, err = in.mayGiveUp(ctx, tx, r); err != nil {
 		return false, err
 	}
@@ -129,6 +143,7 @@ func (in *Inbox) giveUp(ctx context.Context, tx *sql.Tx, p *store.Parked, r stor
 		}
 	}
 	remember(p, history, attempts)
+	hook.annotate(p, history)
 	if err := in.store.Parked.Put(ctx, tx, p); err != nil {
 		return false, err
 	}

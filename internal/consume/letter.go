@@ -96,3 +96,7 @@ func ForeignID(id string, part []byte) string {
 	const room = metadata.MaxIDBytes - 1 - 2*8
 	return strings.ToValidUTF8(id[:min(len(id), room)], "") + "#" + hex.EncodeToString(sum[:8])
 }
+
+// Hook is a dead-letter hook that is bound to its event. ctx contains the [Transaction] that stores
+// the dead letter. A Hook must not panic.
+type Hook func(ctx context.Context) error

@@ -6,6 +6,7 @@ import (
 	"github.com/ThreeDotsLabs/watermill/message"
 
 	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/internal/consume"
 	"github.com/seambus/seambus/internal/events/header"
 	"github.com/seambus/seambus/internal/events/metadata"
 	"github.com/seambus/seambus/middleware"
@@ -19,17 +20,20 @@ func (h *Host) deadLetters(s *Subscription) event.DeadLetters {
 	case s.OwnLetters():
 		return s.Settings.DeadLetters
 	case s.Settings.Inbox != nil:
-		return inboxDeadLetters{s}
+		return inboxDeadLetters{sub: s}
 	default:
 		return middleware.PublishDeadLetters(h.config.Publisher, DeadLetterTopic(s.Topic.Name(), s.Group))
 	}
 }
 
 // inboxDeadLetters stores the dead letters of a subscription in its inbox.
-type inboxDeadLetters struct{ sub *Subscription }
+type inboxDeadLetters struct {
+	sub  *Subscription
+	hook consume.Hook // may be nil
+}
 
 func (l inboxDeadLetters) Put(ctx context.Context, letter *event.DeadLetter) error {
-	return l.sub.Attached.Letters(l.sub.blocksKey(letter.Message, letter.Key)).Put(ctx, letter)
+	return l.sub.Attached.Letters(l.sub.blocksKey(letter.Message, letter.Key), l.hook).Put(ctx, letter)
 }
 
 // HoldsKeys reports whether the subscription's dead letters block later events with the same key.

@@ -29,6 +29,9 @@ func (s *settler) deadLetter(d *delivery, v consume.Verdict) result {
 	if v.Last {
 		v.Cause = &consume.ExhaustedError{Attempts: d.attempt.Number, Err: v.Cause}
 	}
+	if hook := bindHooks(s.sub, d, v.Cause); hook != nil && d.state.Letters == nil { // middleware may choose another store
+		d.state.Letters = inboxDeadLetters{sub: s.sub, hook: hook}
+	}
 	letter, err := s.deadLetters.Write(d.msg, d.attempt, v.Cause)
 	if err != nil {
 		v.Delay, v.Cause = consume.PutPause, fmt.Errorf("bus: %w", err)

@@ -15,8 +15,8 @@ func In(ctx context.Context) bool { return ctx.Value(Key{}) != nil }
 
 // Messages returns the messages of the batch that ctx belongs to, or nil.
 func Messages(ctx context.Context) []*message.Message {
-	if b, ok := ctx.Value(Key{}).(interface{ Messages() []*message.Message }); ok {
-		return b.Messages()
+	if b, ok := ctx.Value(Key{}).(interface{ Contents() []*message.Message }); ok {
+		return b.Contents()
 	}
 	return nil
 }

@@ -27,6 +27,9 @@ type Batch struct {
 	Run      *Run
 }
 
+// Contents implements the interface through which [batchctx.Messages] reads the batch.
+func (b *Batch) Contents() []*message.Message { return b.Messages }
+
 // Call calls a batch handler with events, which is a copy of b.Events. It returns nil, an
 // [event.BatchError] with indexes into b, or an error of the whole batch.
 func Call[E event.Event](ctx context.Context, b *Batch, events []E, fn func(context.Context, []E) error) error {

@@ -13,6 +13,7 @@ import (
 	"github.com/seambus/seambus/bus"
 	"github.com/seambus/seambus/bus/bustest"
 	"github.com/seambus/seambus/config"
+	"github.com/seambus/seambus/inbox"
 	"github.com/seambus/seambus/internal/testkit/await"
 	"github.com/seambus/seambus/internal/testkit/doctest"
 	"github.com/seambus/seambus/transport/sqllog"
@@ -110,4 +111,29 @@ func orderUnknownDish(_ *testing.T, k *bustest.Kit) {
 	k.Record(Orders, OrderPlaced{"7", "unicorn"})
 	k.Settle()
 	k.DeadLettered().Want(1)
+}
+
+func RegisterKitchen(b *bus.Bus, kitchen Kitchen) {
+	bus.Handle(b, Orders, "kitchen", kitchen.OnPlaced, bus.Ignore[OrderChanged](), bus.OnDeadLetter(markFailed))
+}
+
+func markFailed(ctx context.Context, e OrderPlaced, cause error) error {
+	_, err := inbox.Tx(ctx).ExecContext(ctx, `UPDATE orders SET failure = $1 WHERE id = $2`, cause.Error(), e.OrderID)
+	return err
+}
+
+func TestHookMarksAnOrderWithAnUnknownDishAsFailed(t *testing.T) {
+	logOf(t, func(t *testing.T, k *bustest.Kit) {
+		if _, err := k.DB().Exec(`CREATE TABLE orders (id TEXT, failure TEXT); INSERT INTO orders VALUES ('7', '')`); err != nil {
+			t.Fatal(err)
+		}
+		RegisterKitchen(k.Bus(), Kitchen{Print: func(context.Context, string, string) error { return ErrUnknownDish }})
+		k.Start()
+		k.Record(Orders, OrderPlaced{"7", "unicorn"})
+		k.Settle()
+		var failure string
+		if err := k.DB().QueryRow(`SELECT failure FROM orders`).Scan(&failure); err != nil || failure != "unknown dish" {
+			t.Errorf("the order's failure is %q: %v", failure, err)
+		}
+	})
 }
