@@ -45,11 +45,8 @@ type renewal struct {
 
 type groupID struct{ topic, name string }
 
-// renewer renews the leases of all members of a transport.
-type renewer struct{ *Transport }
-
-// run renews leases until the transport is closed.
-func (t renewer) run() {
+// runRenewer renews the leases of all members until the transport is closed.
+func (t *Transport) runRenewer() {
 	for t.store.Shared() && t.ctx.Err() == nil {
 		clock.Sleep(t.ctx, t.cfg.Lease/4)
 		t.start(func() { t.renewAll(t.renewable) })
@@ -58,7 +55,7 @@ func (t renewer) run() {
 
 // renewable returns the members whose leases the renewer renews. A member that has not looked at its
 // group for longer than a silent connection explains is stuck, and must lose its partitions.
-func (t renewer) renewable() []*member {
+func (t *Transport) renewable() []*member {
 	stuckAfter := t.cfg.Lease + 2*t.cfg.patience
 	return slices.DeleteFunc(t.membersOf(""), func(m *member) bool {
 		return m.stopping() || m.leaseOver() || m.sinceLook() > stuckAfter
@@ -67,7 +64,7 @@ func (t renewer) renewable() []*member {
 
 // renewAll ignores errors. The members then run their own statements, and report theirs. It calls members
 // again when it has a connection, because some may have stopped meanwhile.
-func (t renewer) renewAll(members func() []*member) {
+func (t *Transport) renewAll(members func() []*member) {
 	if len(members()) == 0 {
 		return
 	}
@@ -83,7 +80,7 @@ func (t renewer) renewAll(members func() []*member) {
 }
 
 // untilUrgent returns the time until a lease has only a third left.
-func (t renewer) untilUrgent() time.Duration {
+func (t *Transport) untilUrgent() time.Duration {
 	left := t.cfg.Lease
 	for _, m := range t.renewable() {
 		left = min(left, m.leaseLeft())
@@ -93,14 +90,14 @@ func (t renewer) untilUrgent() time.Duration {
 
 // freeKeptConnection gives up a kept connection that does not answer, if a lease is about to end and the
 // pool has no other place for a connection. It is the last resort, because all members then read again.
-func (t renewer) freeKeptConnection() {
+func (t *Transport) freeKeptConnection() {
 	if t.untilUrgent() <= 0 && t.store.Pool.Connections().Full() {
 		t.keeper.interruptAfter(t.cfg.Lease / 6)
 	}
 }
 
 // renewOn renews the leases in the database, and passes each member the state of its group.
-func (t renewer) renewOn(ctx context.Context, c *sql.Conn, members []*member) error {
+func (t *Transport) renewOn(ctx context.Context, c *sql.Conn, members []*member) error {
 	if len(members) == 0 {
 		return nil
 	}
@@ -154,7 +151,7 @@ type positionRow struct {
 
 // readGroups adds the live members and the positions to groups. If reuse is true, the rows may come from
 // a cache, in which the remaining lease times are outdated.
-func (t renewer) readGroups(ctx context.Context, q dialect.Querier, topics []any, groups map[groupID]*renewal, reuse bool) error {
+func (t *Transport) readGroups(ctx context.Context, q dialect.Querier, topics []any, groups map[groupID]*renewal, reuse bool) error {
 	s, among := t.store, list(1, len(topics))
 	run := func(ctx context.Context, scan func(*sql.Rows) error, text string, args ...any) error {
 		return s.Rows(ctx, q, scan, s.words.Replace(text), args...)
