@@ -122,14 +122,14 @@ func decodeBlock(text sql.NullString, revision int) *Block {
 
 // countBlocked counts the events of a subscription whose dead letter still blocks its key.
 func (s *Lanes) countBlocked(ctx context.Context, group, topic string) (n int, _ error) {
-	all, err := readBlocked(ctx, s.Runner, s.db, group, math.MaxInt32)
+	all, err := readBlocked(ctx, s.run.Runner, s.run.db, group, math.MaxInt32)
 	if err != nil {
 		return 0, err
 	}
 	all = slices.DeleteFunc(all, func(e Blocked) bool { return e.Topic != topic })
 	for set := range slices.Chunk(all, MaxSet) {
 		sequences := each(set, func(e Blocked) int64 { return e.DeadLetter.Sequence })
-		dead, err := dbpool.Collect(ctx, s.Runner, s.db, dbpool.Column[int64],
+		dead, err := dbpool.Collect(ctx, s.run.Runner, s.run.db, dbpool.Column[int64],
 			`SELECT seq FROM seambus_parked WHERE seq {in $1} AND state = 'dead' AND holds = 1`, dialect.List(sequences))
 		if err != nil {
 			return 0, err

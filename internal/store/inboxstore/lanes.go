@@ -19,7 +19,7 @@ import (
 )
 
 // Lanes holds and releases lanes, and leases them to the process that replays their events.
-type Lanes struct{ *database }
+type Lanes struct{ run *database }
 
 // A lane has a row in seambus_held while its new events are parked. The row's state is 'held' until
 // an operator redrives or discards the dead letter, and 'replay' while the parked events are being
@@ -51,7 +51,7 @@ func (s *Lanes) lockAs(ctx context.Context, tx *sql.Tx, missing string, lanes []
 	text, args := insertRows(`INSERT INTO seambus_held (grp, topic, partition_key, since, state, not_before)`, `(?, ?, ?, {now}, `+missing+`)`,
 		` ON CONFLICT (grp, topic, partition_key) DO UPDATE SET touched = seambus_held.touched + 1`,
 		slices.Compact(slices.SortedFunc(slices.Values(lanes), Lane.Compare)), func(l Lane) []any { return []any{l.Group, l.Topic, l.Key} })
-	_, err := s.Exec(ctx, tx, text, args...)
+	_, err := s.run.Exec(ctx, tx, text, args...)
 	return err
 }
 
@@ -80,7 +80,7 @@ func (s *Lanes) update(ctx context.Context, tx *sql.Tx, lanes []Lane, choose fun
 	group, topic := lanes[0].Group, lanes[0].Topic
 	from, args := s.withFirst(`LEFT JOIN`, lanes)
 	changed := make(map[string][]string)
-	err := s.Rows(ctx, tx, func(rows *sql.Rows) error {
+	err := s.run.Rows(ctx, tx, func(rows *sql.Rows) error {
 		var f front
 		var waiting sql.NullString
 		if err := rows.Scan(&f.key, &f.replay, &f.token, &f.waits, &f.Sequence, &f.Revision, &f.State, &waiting); err != nil {
@@ -94,8 +94,8 @@ func (s *Lanes) update(ctx context.Context, tx *sql.Tx, lanes []Lane, choose fun
 	}, `SELECT lane, in_replay, token, coalesce(seq, 0) > `+replayedUpTo+`, coalesce(seq, 0), coalesce(revision, 0), coalesce(state, ''), waiting`+from, args...)
 	for _, change := range []string{release, hold, dueFirst, dueNow} {
 		if keys := changed[change]; len(keys) > 0 && err == nil {
-			where, args := s.among(lanesByKey, toRead, keys, group, topic)
-			_, err = s.Exec(ctx, tx, change+where, args...)
+			where, args := s.run.among(lanesByKey, toRead, keys, group, topic)
+			_, err = s.run.Exec(ctx, tx, change+where, args...)
 		}
 	}
 	return err
@@ -105,7 +105,7 @@ func (s *Lanes) update(ctx context.Context, tx *sql.Tx, lanes []Lane, choose fun
 //
 //nolint:unqueryvet // the outer query chooses the columns
 func (s *Lanes) withFirst(join string, lanes []Lane) (string, []any) {
-	where, args := s.among(lanesByKey, toRead, each(lanes, Lane.key), lanes[0].Group, lanes[0].Topic)
+	where, args := s.run.among(lanesByKey, toRead, each(lanes, Lane.key), lanes[0].Group, lanes[0].Topic)
 	return ` FROM (SELECT partition_key AS lane, state = 'replay' AS in_replay, up_to AS token, (SELECT seq` + blocksRow + firstInLane + `) AS head
   FROM ` + lanesByKey.from() + where + ` LIMIT 1000) lanes ` + join + `
 {postgres LATERAL (SELECT * FROM seambus_parked WHERE seq = head} {noscan seq} {postgres LIMIT 1)} seambus_parked {mysql FORCE INDEX (PRIMARY)} ON seq = head`, args
@@ -134,14 +134,14 @@ func (s *Lanes) settle(ctx context.Context, tx *sql.Tx, lanes []Lane, ready ...*
 // LockHeld reports whether a lane is held. It locks the lane's row, so the answer stays true until
 // the transaction ends.
 func (s *Lanes) LockHeld(ctx context.Context, tx *sql.Tx, l Lane) (held bool, err error) {
-	return s.change(ctx, tx, `UPDATE seambus_held SET touched = touched + 1 WHERE `+ofLane, l.Group, l.Topic, l.Key)
+	return s.run.change(ctx, tx, `UPDATE seambus_held SET touched = touched + 1 WHERE `+ofLane, l.Group, l.Topic, l.Key)
 }
 
 // Replay makes the replay of a lane due now. If a replay is already planned or running, its time
 // does not change. If a dead letter holds the lane, the lane stays held.
 func (s *Lanes) Replay(ctx context.Context, tx *sql.Tx, l Lane) error {
 	// The row comes from a SELECT. With VALUES, MySQL would lock the head, and so wait for its handler.
-	_, err := s.Exec(ctx, tx, `INSERT INTO seambus_held (grp, topic, partition_key, state, since, not_before)
+	_, err := s.run.Exec(ctx, tx, `INSERT INTO seambus_held (grp, topic, partition_key, state, since, not_before)
 SELECT $1, $2, $3, 'replay', {now}, `+atOnce+` {dual} WHERE 1 = 1
 ON CONFLICT (grp, topic, partition_key) DO UPDATE SET
   not_before = CASE seambus_held.state WHEN 'replay' THEN seambus_held.not_before ELSE `+atOnce+` END,
@@ -163,13 +163,13 @@ ORDER BY not_before LIMIT $3{postgres ) LIMIT $3}`
 
 // Due returns the keys of lanes whose replay is due. An empty key stands for a running backfill.
 func (s *Lanes) Due(ctx context.Context, group, topic string, limit int) ([]string, error) {
-	return dbpool.Collect(ctx, s.Runner, s.db, dbpool.Column[string], dueText, group, topic, limit)
+	return dbpool.Collect(ctx, s.run.Runner, s.run.db, dbpool.Column[string], dueText, group, topic, limit)
 }
 
 // NextDue returns the time until the next replay is due. It returns false if no replay is planned.
 func (s *Lanes) NextDue(ctx context.Context, group, topic string) (in time.Duration, ok bool, err error) {
 	var micros sql.NullInt64
-	err = s.Row(ctx, s.db, `SELECT {until not_before}`+inReplay+` ORDER BY not_before LIMIT 1`, group, topic).Scan(&micros)
+	err = s.run.Row(ctx, s.run.db, `SELECT {until not_before}`+inReplay+` ORDER BY not_before LIMIT 1`, group, topic).Scan(&micros)
 	if errors.Is(err, sql.ErrNoRows) {
 		return 0, false, nil
 	}
@@ -181,7 +181,7 @@ func (s *Lanes) NextDue(ctx context.Context, group, topic string) (in time.Durat
 func (s *Lanes) Replaying(ctx context.Context, limit int) (found map[Subscription]bool, all bool, err error) {
 	found = make(map[Subscription]bool)
 	lanes := 0
-	err = s.Rows(ctx, s.db, func(r *sql.Rows) error {
+	err = s.run.Rows(ctx, s.run.db, func(r *sql.Rows) error {
 		var sub Subscription
 		err := r.Scan(&sub.Group, &sub.Topic)
 		found[sub] = true
@@ -214,9 +214,9 @@ func tokensOf(leases []Lease) (lanes []Lane, tokens map[string]int64) {
 // start. The row of a backfill gets no token, because its up_to has another meaning.
 func (s *Lanes) Lease(ctx context.Context, d time.Duration, lanes ...Lane) ([]Lease, error) {
 	token := rand.Int64() | 1
-	where, args := s.among(lanesByKey, toWrite, each(lanes, Lane.key), lanes[0].Group, lanes[0].Topic, token, d.Microseconds())
+	where, args := s.run.among(lanesByKey, toWrite, each(lanes, Lane.key), lanes[0].Group, lanes[0].Topic, token, d.Microseconds())
 	// coalesce hides the state from the index of due lanes, along which a plan would read all of them.
-	mine, err := s.change(ctx, s.db, updateLane+`not_before = {later $4}, up_to = CASE partition_key WHEN '' THEN up_to ELSE $3 END`+
+	mine, err := s.run.change(ctx, s.run.db, updateLane+`not_before = {later $4}, up_to = CASE partition_key WHEN '' THEN up_to ELSE $3 END`+
 		where+` AND coalesce(state = 'replay' AND `+isDue+`, false)`, args...)
 	if err != nil || !mine {
 		return nil, err
@@ -226,14 +226,14 @@ func (s *Lanes) Lease(ctx context.Context, d time.Duration, lanes ...Lane) ([]Le
 
 // Renew makes a lease end after d. It does nothing if the lease is lost.
 func (s *Lanes) Renew(ctx context.Context, l Lease, d time.Duration) error {
-	_, err := s.Exec(ctx, s.db, `UPDATE seambus_held SET not_before = {later $5} WHERE `+ofLease, l.Group, l.Topic, l.Key, l.token, d.Microseconds())
+	_, err := s.run.Exec(ctx, s.run.db, `UPDATE seambus_held SET not_before = {later $5} WHERE `+ofLease, l.Group, l.Topic, l.Key, l.token, d.Microseconds())
 	return err
 }
 
 // Postpone gives a lease back, and makes the replay due after d. It does nothing if another process
 // has a lease. For a lane without a lease, l has no token.
 func (s *Lanes) Postpone(ctx context.Context, q dialect.Querier, l Lease, d time.Duration) error {
-	_, err := s.Exec(ctx, q, `UPDATE seambus_held SET not_before = {later $5}, up_to = 0 WHERE `+ofLease, l.Group, l.Topic, l.Key, l.token, d.Microseconds())
+	_, err := s.run.Exec(ctx, q, `UPDATE seambus_held SET not_before = {later $5}, up_to = 0 WHERE `+ofLease, l.Group, l.Topic, l.Key, l.token, d.Microseconds())
 	return err
 }
 
@@ -283,7 +283,7 @@ func (s *Lanes) Heads(ctx context.Context, leases []Lease, limits bool) (map[str
 		exempt = isExempt
 	}
 	heads := make(map[string]*Head)
-	return heads, s.Rows(ctx, s.db, func(rows *sql.Rows) (err error) {
+	return heads, s.run.Rows(ctx, s.run.db, func(rows *sql.Rows) (err error) {
 		var h Head
 		var server, token int64
 		var size int
@@ -302,7 +302,7 @@ func (s *Lanes) Heads(ctx context.Context, leases []Lease, limits bool) (map[str
 // Head returns the first event in a lane that the rest of the lane waits for. It returns false if
 // the lane has no such event, or if the lease is lost. While a backfill runs, it returns no live events.
 func (s *Lanes) Head(ctx context.Context, q dialect.Querier, l Lease) (p Parked, ok bool, err error) {
-	p, err = scanWithServer(s.Row(ctx, q, inLeasedLane+firstInLane, l.Group, l.Topic, l.Key, l.token))
+	p, err = scanWithServer(s.run.Row(ctx, q, inLeasedLane+firstInLane, l.Group, l.Topic, l.Key, l.token))
 	if errors.Is(err, sql.ErrNoRows) {
 		return p, false, nil
 	}
@@ -344,7 +344,7 @@ func SplitByVersion(places []Place) (free, later []Place) {
 // Places returns the places of all events that [Lanes.Head] would return one after the other. They end
 // before a dead letter that holds the lane.
 func (s *Lanes) Places(ctx context.Context, q dialect.Querier, l Lease) ([]Place, error) {
-	all, err := dbpool.Collect(ctx, s.Runner, q, func(rows *sql.Rows) (p Place, err error) {
+	all, err := dbpool.Collect(ctx, s.run.Runner, q, func(rows *sql.Rows) (p Place, err error) {
 		var text sql.NullString
 		var headers string
 		var now int64
@@ -369,7 +369,7 @@ func (s *Lanes) Places(ctx context.Context, q dialect.Querier, l Lease) ([]Place
 
 // At returns the event at a place. It returns false if the event has left it, or if the lease is lost.
 func (s *Lanes) At(ctx context.Context, l Lease, at Place) (p Parked, ok bool, err error) {
-	p, err = scanWithServer(s.Row(ctx, s.db, inLeasedLane+` AND seq = $5 AND revision = $6`, l.Group, l.Topic, l.Key, l.token, at.Sequence, at.Revision))
+	p, err = scanWithServer(s.run.Row(ctx, s.run.db, inLeasedLane+` AND seq = $5 AND revision = $6`, l.Group, l.Topic, l.Key, l.token, at.Sequence, at.Revision))
 	if errors.Is(err, sql.ErrNoRows) {
 		return p, false, nil
 	}
@@ -387,8 +387,8 @@ func scanWithServer(row interface{ Scan(dest ...any) error }) (Parked, error) {
 // it is due again at once. EndReplay does nothing for a lease that is lost.
 func (s *Lanes) EndReplay(ctx context.Context, tx *sql.Tx, leases ...Lease) error {
 	lanes, tokens := tokensOf(leases)
-	where, args := s.among(lanesByKey, toWrite, each(lanes, Lane.key), lanes[0].Group, lanes[0].Topic)
-	if _, err := s.Exec(ctx, tx, updateLane+`touched = touched + 1`+where, args...); err != nil {
+	where, args := s.run.among(lanesByKey, toWrite, each(lanes, Lane.key), lanes[0].Group, lanes[0].Topic)
+	if _, err := s.run.Exec(ctx, tx, updateLane+`touched = touched + 1`+where, args...); err != nil {
 		return err
 	}
 	return s.update(ctx, tx, lanes, func(f front) string {
@@ -407,14 +407,14 @@ func (s *Lanes) EndReplay(ctx context.Context, tx *sql.Tx, leases ...Lease) erro
 // ReplayStuck makes the lanes due that are held without a dead letter or a backfill. Old tables
 // can have such lanes. A lane that gets a letter meanwhile is held again by its replay.
 func (s *Lanes) ReplayStuck(ctx context.Context, group, topic string) error {
-	keys, err := dbpool.Collect(ctx, s.Runner, s.db, dbpool.Column[string], `SELECT h.partition_key FROM seambus_held h
+	keys, err := dbpool.Collect(ctx, s.run.Runner, s.run.db, dbpool.Column[string], `SELECT h.partition_key FROM seambus_held h
 WHERE h.grp = $1 AND h.topic = $2 AND h.state = 'held'
   AND NOT EXISTS (SELECT 1 FROM seambus_held b WHERE b.grp = $1 AND b.topic = $2 AND b.partition_key = '')
   AND NOT EXISTS (SELECT 1 FROM seambus_parked p {index seambus_parked_key}
     WHERE p.partition_key = h.partition_key AND p.grp = $1 AND p.topic = $2 AND p.holds = 1)`, group, topic)
 	for _, key := range keys {
 		if err == nil {
-			_, err = s.Exec(ctx, s.db, replayHeld, group, topic, key)
+			_, err = s.run.Exec(ctx, s.run.db, replayHeld, group, topic, key)
 		}
 	}
 	return err
@@ -423,7 +423,7 @@ WHERE h.grp = $1 AND h.topic = $2 AND h.state = 'held'
 // HeldKeys counts the keys of a group that are held or being replayed, up to limit. Events without a
 // key are not counted.
 func (s *Lanes) HeldKeys(ctx context.Context, group string, limit int) (n int, err error) {
-	err = s.Row(ctx, s.db, `SELECT count(*) FROM (SELECT 1 AS one FROM seambus_held
+	err = s.run.Row(ctx, s.run.db, `SELECT count(*) FROM (SELECT 1 AS one FROM seambus_held
 WHERE grp = $1 AND partition_key <> '' AND substr(partition_key, 1, 1) <> $3`+unlessShortRetry+unlessDraining+` LIMIT $4) n`,
 		group, shortRetry.Microseconds(), lanePrefix, limit).Scan(&n)
 	return n, err
@@ -432,7 +432,7 @@ WHERE grp = $1 AND partition_key <> '' AND substr(partition_key, 1, 1) <> $3`+un
 // HeldKeysOf counts the held keys of each group, without a limit.
 func (s *Lanes) HeldKeysOf(ctx context.Context) (groups map[string]int, err error) {
 	groups = make(map[string]int)
-	err = s.Rows(ctx, s.db, func(rows *sql.Rows) error {
+	err = s.run.Rows(ctx, s.run.db, func(rows *sql.Rows) error {
 		var group string
 		var n int
 		defer func() { groups[group] = n }()
@@ -445,7 +445,7 @@ func (s *Lanes) HeldKeysOf(ctx context.Context) (groups map[string]int, err erro
 // holdForPast holds the lane of a live event if a backfill runs. The backfill cannot end before the
 // transaction does.
 func (s *Lanes) holdForPast(ctx context.Context, tx *sql.Tx, l Lane) (held bool, err error) {
-	err = s.Row(ctx, tx, `SELECT 1 FROM seambus_held WHERE `+ofLane+` {postgres FOR KEY SHARE}{mysql LOCK IN SHARE MODE}`, l.Group, l.Topic, everyKey).Scan(&held)
+	err = s.run.Row(ctx, tx, `SELECT 1 FROM seambus_held WHERE `+ofLane+` {postgres FOR KEY SHARE}{mysql LOCK IN SHARE MODE}`, l.Group, l.Topic, everyKey).Scan(&held)
 	if errors.Is(err, sql.ErrNoRows) {
 		return false, nil
 	}
@@ -467,7 +467,7 @@ type First struct {
 // FirstOf returns the first event of a lane.
 func (s *Lanes) FirstOf(ctx context.Context, tx *sql.Tx, l Lane) (f First, err error) {
 	var text sql.NullString
-	err = s.Row(ctx, tx, `SELECT seq, revision, state, waiting`+blocksLane+firstInLane, l.Group, l.Topic, l.Key).
+	err = s.run.Row(ctx, tx, `SELECT seq, revision, state, waiting`+blocksLane+firstInLane, l.Group, l.Topic, l.Key).
 		Scan(&f.Sequence, &f.Revision, &f.State, &text)
 	if errors.Is(err, sql.ErrNoRows) {
 		return f, nil
@@ -482,7 +482,7 @@ func (s *Lanes) FirstOf(ctx context.Context, tx *sql.Tx, l Lane) (f First, err e
 
 // Wake makes the replay of a locked lane due now. It leaves a lane with a lease to [Delays.Wait] or [Delays.WaitForNext].
 func (s *Lanes) Wake(ctx context.Context, tx *sql.Tx, l Lane) error {
-	_, err := s.Exec(ctx, tx, `UPDATE seambus_held SET not_before = `+atOnce+` WHERE `+ofLease, l.Group, l.Topic, l.Key, 0)
+	_, err := s.run.Exec(ctx, tx, `UPDATE seambus_held SET not_before = `+atOnce+` WHERE `+ofLease, l.Group, l.Topic, l.Key, 0)
 	return err
 }
 
@@ -496,13 +496,13 @@ func (s *Lanes) wakeFor(ctx context.Context, tx *sql.Tx, p *Parked) error {
 
 // lockLease locks the row of a lane. It returns false if the lease is lost.
 func (s *Lanes) lockLease(ctx context.Context, tx *sql.Tx, l Lease) (bool, error) {
-	return s.change(ctx, tx, `UPDATE seambus_held SET touched = touched + 1 WHERE `+ofLease, l.Group, l.Topic, l.Key, l.token)
+	return s.run.change(ctx, tx, `UPDATE seambus_held SET touched = touched + 1 WHERE `+ofLease, l.Group, l.Topic, l.Key, l.token)
 }
 
 // CountPending counts the lanes of a subscription whose replay is planned or runs. It leaves out
 // those that wait for a dead letter in another lane.
 func (s *Lanes) CountPending(ctx context.Context, group, topic string) (n int, err error) {
-	if err = s.Row(ctx, s.db, `SELECT count(*)`+inReplay+` AND partition_key <> ''`, group, topic).Scan(&n); err != nil || n == 0 {
+	if err = s.run.Row(ctx, s.run.db, `SELECT count(*)`+inReplay+` AND partition_key <> ''`, group, topic).Scan(&n); err != nil || n == 0 {
 		return n, err
 	}
 	blocked, err := s.countBlocked(ctx, group, topic)

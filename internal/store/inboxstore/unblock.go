@@ -11,7 +11,7 @@ import (
 
 // BlockedByDeadLetters returns the lanes of a subscription that wait for a dead letter to be resolved.
 func (s *Lanes) BlockedByDeadLetters(ctx context.Context, sub Subscription) ([]Lane, error) {
-	keys, err := dbpool.Collect(ctx, s.slow, s.db, dbpool.Column[string], `SELECT partition_key FROM seambus_held
+	keys, err := dbpool.Collect(ctx, s.run.slow, s.run.db, dbpool.Column[string], `SELECT partition_key FROM seambus_held
 WHERE grp = $1 AND topic = $2 AND state = 'held' AND (SELECT holds`+blocksRow+firstInLane+`) = 1`, sub.Group, sub.Topic)
 	return each(keys, func(key string) Lane { return Lane{sub.Group, sub.Topic, key} }), err
 }
@@ -23,14 +23,14 @@ func (s *Lanes) Unblock(ctx context.Context, tx *sql.Tx, lanes []Lane) error {
 	}
 	var deadLetters []int64
 	for _, l := range lanes { // a plain read, because MySQL's UPDATE would lock every event of the lane
-		found, err := dbpool.Collect(ctx, s.Runner, tx, dbpool.Column[int64], `SELECT seq`+blocksLane+` AND holds + 0 = 1`, l.Group, l.Topic, l.Key)
+		found, err := dbpool.Collect(ctx, s.run.Runner, tx, dbpool.Column[int64], `SELECT seq`+blocksLane+` AND holds + 0 = 1`, l.Group, l.Topic, l.Key)
 		if err != nil {
 			return err
 		}
 		deadLetters = append(deadLetters, found...)
 	}
 	for set := range slices.Chunk(deadLetters, MaxSet) {
-		_, err := s.Exec(ctx, tx, `UPDATE seambus_parked {mysql FORCE INDEX (PRIMARY)} SET holds = 0 WHERE seq {in $1} {noscan seq}`, dialect.List(set))
+		_, err := s.run.Exec(ctx, tx, `UPDATE seambus_parked {mysql FORCE INDEX (PRIMARY)} SET holds = 0 WHERE seq {in $1} {noscan seq}`, dialect.List(set))
 		if err != nil {
 			return err
 		}
