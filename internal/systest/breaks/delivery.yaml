@@ -42,8 +42,8 @@
 
 - promise: An event that the group ignores is acknowledged with the outcome ignored.
   file: bus/internal/dispatch/filters.go
-  old: 'err == nil && sub.ignores(d.msg, env) {'
-  new: 'false && err == nil && sub.ignores(d.msg, env) {'
+  old: 'sub.ignores(d.msg, env) {'
+  new: 'false && sub.ignores(d.msg, env) {'
   package: bus
   test: TestNothingIsAcknowledgedWithoutAReason
 

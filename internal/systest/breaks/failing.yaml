@@ -1,7 +1,7 @@
 - promise: status shows the failures of events that wait on the broker.
   file: bus/internal/dispatch/health.go
-  old: 'h.monitor.Retrying.Note(envelopeOf(d.msg), v)'
-  new: '_ = d'
+  old: 'if d.result.err != nil && !d.replayed() {'
+  new: 'if false {'
   package: internal/ops/status
   test: TestFailuresOfEachKindOfHandlerAreReported
 
