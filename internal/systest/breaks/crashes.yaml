@@ -60,3 +60,17 @@
   new: 'MaxKeys: 1'
   package: bus
   test: TestCrashTrackingCostsAFewStatementsPerBatch
+
+- promise: A deadline behind a dead letter is not retried.
+  file: saga/blocked.go
+  old: 'blockFor = time.Hour'
+  new: 'blockFor = time.Second'
+  package: saga
+  test: TestBlockedDeadlineIsNotRetriedAndNamesItsDeadLetter
+
+- promise: A database that hangs does not delay the status of other services.
+  file: internal/ops/status/watcher.go
+  old: 'enabled: len(facts) > 1'
+  new: 'enabled: false'
+  package: internal/ops/status
+  test: TestDatabaseThatHangsDoesNotAffectOtherServices

@@ -16,7 +16,10 @@ func CrashLoopWithAnotherCause(kills int, killer bool) *Plan {
 		work := script{Work: 90 * time.Millisecond, Kills: killer && k == 5}
 		events.List = append(events.List, write{topic: "orders", key: fmt.Sprint("k", k), records: true, advance: 1, script: work})
 	}
-	return arranged(calling, []string{"calls"}, crashLoop{Events: events, Kills: kills, Innocent: !killer})
+	p := arranged(calling, []string{"calls"}, crashLoop{Events: events, Kills: kills, Innocent: !killer})
+	// An event's four crashes may include those with another cause. Only the last one must be its own.
+	p.services[0].Attempts = 1
+	return p
 }
 
 // crashLoop records events, and kills each process shortly after its first call has begun.
