@@ -129,7 +129,7 @@
 
 - promise: On sql, a member does not rely on a lease that the server has ended, although the answer to its renewal was slow.
   file: transport/sqllog/renewer.go
-  old: 'raise(&m.leaseEnds, r.asked+'
-  new: 'raise(&m.leaseEnds, time.Since(began)+'
+  old: 'ends := renewedAt +'
+  new: 'ends := max(renewedAt, time.Since(began)) +'
   package: transport/sqllog
   test: TestRenewerCountsALeaseFromItsRequest
