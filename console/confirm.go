@@ -25,6 +25,8 @@ type choice struct {
 	Action string // redrive or discard
 	Late   bool   // also letters whose key has a later event that was handled
 	Found  inbox.Selection
+	// WithBlocked selects the blocked events that a discard includes. It is usually nil.
+	WithBlocked *inbox.Filter
 }
 
 // choice reads the form and its letters. See [inbox.Operator.Select] for seal.
@@ -52,6 +54,7 @@ func (q *request) choice(seal string) (_ *choice, err error) {
 func (ch *choice) order(ctx context.Context, o inbox.Order, letters ...int64) (inbox.Outcome, error) {
 	o.Filter, o.OutOfOrder, o.Stale = ch.Found.Filter.Only(letters...), ch.Late, ch.Filter.State == inbox.StateStale
 	if ch.Action == "discard" {
+		o.Blocked = ch.WithBlocked
 		return ch.Service.Inbox.Discard(ctx, o)
 	}
 	return ch.Service.Inbox.Redrive(ctx, o)
@@ -63,10 +66,10 @@ type confirmPage struct {
 
 	Again bool // the letters have changed since an earlier confirmation
 
-	Count  int // of the chosen letters
-	Errors tallies
-	Rows   []letterRow // the first letters
-	Behind int         // events that wait for the letters
+	Count   int // of the chosen letters
+	Errors  tallies
+	Rows    []letterRow   // the first letters
+	Blocked blockedEvents // only for a discard
 
 	Trial     progress       // of the first letters
 	Overtaken int            // refused letters of the trial whose key has a later event that was handled
@@ -106,7 +109,7 @@ func (c *console) showConfirmation(q *request, status int) error {
 	if ch.Action == "redrive" {
 		err = p.try(q.Context())
 	} else {
-		_, p.Behind, err = ch.Service.Inbox.Behind(q.Context(), ch.Found.Sequences...)
+		p.Blocked, err = ch.blockedEvents(q.Context())
 	}
 	if err != nil {
 		return err
@@ -160,6 +163,9 @@ func (c *console) act(q *request) error {
 		return wrong("The rate must be 1 to %d per second.", maxRate)
 	}
 	ch, err := q.choice(seal)
+	if err == nil {
+		ch.WithBlocked, err = q.chosenBlocked(ch)
+	}
 	if errors.Is(err, inbox.ErrChanged) {
 		q.Form.Del("late") // the user decides again
 		return c.showConfirmation(q, http.StatusConflict)

@@ -115,7 +115,7 @@ func (j *job) run(ctx context.Context, ch *choice, rate int64) error {
 		redriven, readErr := j.redriven(ctx, ch, letters, out.Done)
 		j.change(func(p *progress) {
 			if p.add(out); err == nil {
-				p.Gone += len(letters) - out.Done - len(out.Refused)
+				p.Gone += max(len(letters)-out.Done-len(out.Refused), 0) // blocked events can be refused too
 			}
 			p.Letters = append(p.Letters, redriven[:min(len(redriven), maxTrial-len(p.Letters))]...)
 		})
@@ -153,6 +153,7 @@ func (j *job) redriven(ctx context.Context, ch *choice, letters []int64, done in
 
 func (p *progress) add(out inbox.Outcome) {
 	p.Done, p.Duplicates, p.Stale = p.Done+out.Done, p.Duplicates+out.Duplicates, p.Stale+out.Stale
+	p.Blocked += out.Blocked
 	if len(p.Refused) < inboxstore.MaxRefused {
 		p.Refused = append(p.Refused, out.Refused...)
 	} else {

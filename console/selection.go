@@ -119,22 +119,29 @@ func (q *request) readChoice(sel *selection) (err error) {
 			return wrong("first is %.40q, want a number from 1.", text)
 		}
 	}
+	sel.Ticked, err = q.ticked(checkboxPrefix)
+	return err
+}
+
+// ticked returns the sequence numbers in the checkboxes whose names have this prefix, and in the fields
+// whose name is the prefix without its colon.
+func (q *request) ticked(prefix string) (all []int64, _ error) {
 	for name, values := range q.Form {
-		if name != "n" && !strings.HasPrefix(name, checkboxPrefix) {
+		if !strings.HasPrefix(name+":", prefix) {
 			continue
 		}
 		for _, text := range values {
 			n, err := strconv.ParseInt(text, 10, 64)
 			if err != nil || n <= 0 {
-				return wrong("%.40q is not the number of a dead letter.", text)
+				return nil, wrong("%.40q is not the number of a dead letter.", text)
 			}
-			sel.Ticked = append(sel.Ticked, n)
+			all = append(all, n)
 		}
 	}
-	if sel.Ticked = slices.Compact(slices.Sorted(slices.Values(sel.Ticked))); len(sel.Ticked) > maxTicked {
-		return wrong("You have selected %d dead letters, but the limit is %d. Filter the list instead.", len(sel.Ticked), maxTicked)
+	if all = slices.Compact(slices.Sorted(slices.Values(all))); len(all) > maxTicked {
+		return nil, wrong("You have selected %d events, but the limit is %d. Filter the list instead.", len(all), maxTicked)
 	}
-	return nil
+	return all, nil
 }
 
 // choices returns in how many ways the user has chosen events.

@@ -99,27 +99,39 @@ func (r *inboxReader) parked(ctx context.Context, p *inbox.Parked) error {
 	case inbox.StateStale:
 		r.add(e, p.Group, p.Time, Stale, "not handled, and kept for an operator: "+p.Reason)
 	case inbox.StateReady, inbox.StateApplying:
-		text := "to be handled again"
-		if p.Attempts == 0 {
-			text = "to be handled"
-		}
-		pause, err := r.pause(ctx, r.in, p.Topic, p.Group)
+		text, err := r.ready(ctx, p)
 		if err != nil {
 			return err
 		}
-		if pause != nil {
-			text += " after a pause: " + paused(pause)
-		}
-		dead, err := r.holding(ctx, p)
-		if err != nil {
-			return err
-		}
-		if dead != nil && dead.Sequence < p.Sequence {
-			text += fmt.Sprintf(", but the dead letter %s of the same key comes first: redrive or discard it", dead.ID)
-		}
-		r.add(e, p.Group, time.Time{}, Waiting, text+nextAttempt(p))
+		r.add(e, p.Group, time.Time{}, Waiting, text)
 	}
 	return nil
+}
+
+// ready tells what a ready event waits for.
+func (r *inboxReader) ready(ctx context.Context, p *inbox.Parked) (string, error) {
+	if blocker, err := r.blockers.OfEvent(ctx, r.in, p); err != nil || blocker != "" {
+		return fmt.Sprintf("for an operator: the dead letter %s blocks a deadline of its saga instance; redrive or discard it", blocker), err
+	}
+	text := "to be handled again"
+	if p.Attempts == 0 {
+		text = "to be handled"
+	}
+	pause, err := r.pause(ctx, r.in, p.Topic, p.Group)
+	if err != nil {
+		return "", err
+	}
+	if pause != nil {
+		text += " after a pause: " + paused(pause)
+	}
+	dead, err := r.holding(ctx, p)
+	if err != nil {
+		return "", err
+	}
+	if dead != nil && dead.Sequence < p.Sequence {
+		text += fmt.Sprintf(", but the dead letter %s of the same key comes first: redrive or discard it", dead.ID)
+	}
+	return text + nextAttempt(p), nil
 }
 
 // behind tells which dead letter or backfill a held event waits for.

@@ -118,12 +118,13 @@ type search struct {
 	events   map[[2]string]*Event
 	groups   map[*inbox.Inbox]*inboxstore.Reader
 	pauses   map[*inbox.Inbox][]inbox.Pause
+	blockers Blockers
 }
 
 func newSearch(services []fleet.Service, scope Scope) *search {
 	return &search{
 		Scope: scope, services: services, began: time.Now(), events: make(map[[2]string]*Event), groups: make(map[*inbox.Inbox]*inboxstore.Reader),
-		pauses: make(map[*inbox.Inbox][]inbox.Pause), upTo: make(map[rowsOf]time.Time),
+		pauses: make(map[*inbox.Inbox][]inbox.Pause), upTo: make(map[rowsOf]time.Time), blockers: make(Blockers),
 	}
 }
 

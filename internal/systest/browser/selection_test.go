@@ -111,6 +111,33 @@ func TestBrowserForgetsACanceledSelection(t *testing.T) {
 	wantIDs(t, s, inbox.StateDiscarded, "e2")
 }
 
+func TestBrowserDiscardsADeadLetterWithSelectedBlockedEvents(t *testing.T) {
+	s, b := withLetters(t, 2)
+	for _, id := range []string{"bad1", "good", "bad2"} {
+		s.Wait(id, "0")
+	}
+	b.run(tick("e0"), chromedp.Click(discard))
+	b.is("the button names only the dead letter", `document.querySelector(".order button").innerText === "Discard 1 dead letter"`)
+	b.run(chromedp.Click(`#blocked summary`), tick("bad1"), tick("bad2"), chromedp.KeyEvent(kb.Enter))
+	b.is("the button names the blocked events", `document.querySelector(".order button").innerText.endsWith("blocked events") && document.activeElement === why`)
+	b.screenshots("discard-blocked")
+	b.carryOut("1 dead letter")
+	wantIDs(t, s, inbox.StateDiscarded, "e0 bad1 bad2")
+}
+
+func TestBrowserLinksABlockedDeadlineToItsDeadLetter(t *testing.T) {
+	s := consoletest.New(t).Serve()
+	s.BlockDeadline()
+	b := openConsole(t, 1280)
+	for _, link := range []string{"waiting", "event?id=deadline", "key?key=order-7", "sagas"} {
+		b.run(chromedp.Navigate(s.URL + link))
+		b.shows("main", "blocked by dead letter unpaid")
+		b.screenshots("deadline-" + link[:3])
+	}
+	b.run(chromedp.Click(`[data-label="Next deadline"] a`))
+	b.shows("main", "no such account")
+}
+
 func TestBrowserListsAsManyDeadLettersAsTheLinkOfAnErrorSays(t *testing.T) {
 	s := consoletest.New(t).Serve()
 	for n := range 12 {
