@@ -60,3 +60,24 @@
   new: 'limited := f.first > 0'
   package: cmd/cli
   test: TestCommandsTakeTheSelectedLetters/sqlite
+
+- promise: An empty selection in the console does not mean all dead letters.
+  file: console/confirm.go
+  old: 'ch.choices() == 0'
+  new: 'ch.choices() < 0'
+  package: console
+  test: TestAllMeansTheListThatWasShown
+
+- promise: A form that is submitted twice takes effect once.
+  file: console/submissions.go
+  old: 'sub.location != ""'
+  new: 'sub.location == "never"'
+  package: console
+  test: TestUsersWithTheRightMoveAWaitingEvent
+
+- promise: One service's database does not delay the console's pages for the others.
+  file: console/reachable.go
+  old: 'len(services) < 2'
+  new: 'len(services) < 3'
+  package: console
+  test: TestPagesShowTheOtherServicesDuringAnOutage

@@ -159,6 +159,9 @@ func TestBrowserLeadsFromTheOverviewToAFailingEvent(t *testing.T) {
 			b.run(chromedp.Navigate(badRelease(t).URL))
 			b.is("the overview counts the events", `document.querySelector("[data-label=Failing]").textContent === "7"`)
 			b.is("the overview shows the error", `document.querySelector(".detail .reason").innerText.includes("does not exist")`)
+			if name == "desk" {
+				b.screenshots("readme") // docs/console.png
+			}
 			b.run(chromedp.Click(`.cards a.group`))
 			b.is("the group's page has both causes", `document.querySelectorAll("#failing + .causes li").length === 2`)
 			b.is("it has the whole error of an example", fmt.Sprintf(`document.querySelector(".error").innerText === %q`, releaseError))
