@@ -268,6 +268,8 @@ func (g *Group) judgeFlow(in *inbox.Activity, progress, now time.Time) {
 			"handler call. Add its service's config file. If the service has no inbox, list the group under subscriptions.")
 	case g.waited > groupLimit:
 		g.note(Critical, "stalled", "Events have waited for more than 3 minutes, and no progress was seen. Check the service's /readyz and logs."+orLost)
+	case g.Parked.Draining && in.Dead == 0:
+		g.note(Warning, "behind", "The group is working through a backlog in its inbox, such as that of a slow key. Some events have waited for more than 3 minutes.")
 	case in.Oldest > groupLimit && in.Dead == 0 && g.Parked.Blocked == 0:
 		g.note(Warning, "retrying", "Events have waited in the inbox for more than 3 minutes for a retry, a delay or a backfill.")
 	case g.repaired > groupLimit && in.Dead == 0:

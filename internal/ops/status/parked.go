@@ -22,6 +22,9 @@ type ParkedFacts struct {
 	Stuck bool
 	// ForBackfill is true if these events wait for a backfill or a repair.
 	ForBackfill bool
+	// Draining is true if the group is handling old events from the inbox, and none of them waits for a
+	// delay or a backfill. That is the case for the backlog of a slow key.
+	Draining bool
 	// Cause is the title of the largest cause of dead letters. It has OfCause letters.
 	Cause   string
 	OfCause int
@@ -37,7 +40,7 @@ type ParkedFacts struct {
 	FirstBlock inboxstore.Block
 }
 
-// readParked reads more only about subscriptions that have dead letters, or seem to stand still.
+// readParked reads more only about subscriptions that have dead letters, or old events in the inbox.
 func (f *Facts) readParked(ctx context.Context, in *inbox.Inbox) error {
 	inspector, err := inboxstore.NewInspector(in.DB())
 	if err != nil {
@@ -58,9 +61,8 @@ func (f *Facts) readParked(ctx context.Context, in *inbox.Inbox) error {
 		if err == nil && a.Waiting > 0 && f.hasDeadLetters(a.Group) {
 			err = p.readBlocked(ctx, inspector, sub)
 		}
-		seemsStuck := a.Oldest > groupLimit && time.Since(a.LastHandled) > groupLimit && a.Pause == nil
-		if err == nil && seemsStuck {
-			err = p.readStuck(ctx, inspector, sub, a.LastHandled.IsZero())
+		if err == nil && a.Oldest > groupLimit && a.Pause == nil {
+			err = p.readProgress(ctx, inspector, sub, a.LastHandled)
 		}
 		if err != nil && dialect.TroubleOf(err) != dialect.Denied { // without the rights, the events still cause a warning
 			return fmt.Errorf("inbox: read the stored events of group %q: %w", a.Group, err)
@@ -96,6 +98,20 @@ func blockedText(p *ParkedFacts) string {
 	}
 	return fmt.Sprintf("%s blocked. Deadline %q of instance %q waits for dead letter %s of topic %s. Redrive or discard the dead letters; "+
 		"seambus waiting list shows which one blocks each event.", count, b.Deadline, b.Instance, b.DeadLetter.ID, b.DeadLetter.Topic)
+}
+
+// readProgress finds out why events have been in the inbox for longer than groupLimit.
+func (p *ParkedFacts) readProgress(ctx context.Context, in *inboxstore.Inspector, sub inboxstore.Subscription, lastHandled time.Time) error {
+	if time.Since(lastHandled) > groupLimit {
+		return p.readStuck(ctx, in, sub, lastHandled.IsZero())
+	}
+	if _, backfills, err := in.BackfillBegan(ctx, sub); err != nil || backfills {
+		return err
+	}
+	lanes, err := in.PendingLanes(ctx, sub, sampledLanes)
+	lanes = slices.DeleteFunc(lanes, func(l inboxstore.PendingLane) bool { return l.Age <= groupLimit })
+	p.Draining = len(lanes) > 0 && !slices.ContainsFunc(lanes, func(l inboxstore.PendingLane) bool { return l.Waiting != nil })
+	return err
 }
 
 // readStuck sets Stuck and ForBackfill. If hidden is true, the ids of other groups may hide progress.

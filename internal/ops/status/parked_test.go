@@ -157,5 +157,15 @@ func TestParkedEventsAreExplainedOnEachDatabase(t *testing.T) {
 		want("a recent redrive", false, false)
 		exec(`UPDATE seambus_audit SET at = {ago $1}`, hour)
 		want("a redrive that nothing replays", true, false)
+
+		exec(`DELETE FROM seambus_parked WHERE state = 'dead'`)
+		exec(`INSERT INTO seambus_inbox (grp, source, event_id, topic, partition_key, handled_at) VALUES ('mail', 'shop', 'done', 'orders', '0', {later $1})`, hour)
+		if got := fmt.Sprint(want("progress beside a delay", false, false).Problems); !strings.Contains(got, "for a retry, a delay") {
+			t.Errorf("the delay is missing in %s", got)
+		}
+		exec(`DELETE FROM seambus_parked WHERE event_id = 'later'`)
+		if got := fmt.Sprint(want("a backlog that drains", false, false).Problems); !strings.Contains(got, "working through a backlog") {
+			t.Errorf("the backlog is missing in %s", got)
+		}
 	})
 }
