@@ -310,7 +310,7 @@ func TestABacklogKeepsItsOrderThroughRestartsAndFailures(t *testing.T) {
 			return nil
 		}
 		relay := func() (*outbox.Outbox, func() error) {
-			box := newBox(t, db, f, outbox.WithInFlight(300), outbox.WithBackoff(time.Second, time.Second))
+			box := newBox(t, db, f, outbox.WithInFlight(300), outbox.WithBackoff(time.Second, time.Second), outbox.WithActiveRelays(2))
 			return box, start(t, t.Context(), box)
 		}
 		others := 0

@@ -67,7 +67,7 @@ func TestIdleRelayPollsOftenOnceItIsNotAlone(t *testing.T) {
 			}
 			return nil
 		}
-		opts := []outbox.Option{outbox.WithRetention(retention), outbox.WithLeaseTTL(3 * time.Second)}
+		opts := []outbox.Option{outbox.WithRetention(retention), outbox.WithLeaseTTL(3 * time.Second), outbox.WithActiveRelays(2)}
 		first := newBox(t, db, f, opts...)
 		start(t, t.Context(), first)
 		record(t, first, keyed("early", 2)...)

@@ -184,7 +184,7 @@ func TestRelayProcessesKilledAtRandom(t *testing.T) {
 	})
 }
 
-// A relay without its share of the ranges looks for free ones ten times in a lease time. The test
+// A standby takes over as soon as the lease of the active relay ends. The test
 // moves both clocks itself: the relay's in a bubble, and the server's by changing the leases.
 func TestTakeoverAfterKill(t *testing.T) {
 	t.Parallel()
@@ -199,17 +199,18 @@ func TestTakeoverAfterKill(t *testing.T) {
 		record(t, writer, keyed("b", 10)...)
 
 		inBubble(t, d, func(t *testing.T, db *sql.DB) {
-			const look = longLease / 10
+			const left = longLease / 10
+			ageLeases(t, db, longLease-left)
 			f := newFake()
-			start(t, t.Context(), newBox(t, db, f, outbox.WithLeaseTTL(longLease), outbox.WithPoll(look)))
-			await.Virtual(2*look + time.Second) // so the lease ends just after a look
+			start(t, t.Context(), newBox(t, db, f, outbox.WithLeaseTTL(longLease), outbox.WithPoll(longLease)))
+			await.Virtual(left / 2)
 			if ids := f.ids(); len(ids) > 0 {
 				t.Errorf("sent %v while the lease of the killed relay lasts", ids)
 			}
-			ageLeases(t, db, longLease)
-			await.Virtual(look)
+			ageLeases(t, db, left)
+			await.Virtual(left/2 + time.Second)
 			if n := count(t, db, "state = 3"); n != 20 {
-				t.Errorf("%d of 20 rows are published a tenth of a lease time after the end of the lease", n)
+				t.Errorf("%d of 20 rows are published a second after the end of the lease", n)
 			}
 			wantOrder(t, perKey(f.all())["b"], "b", 10)
 		})

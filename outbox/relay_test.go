@@ -155,7 +155,7 @@ func TestFiveRelaysSendEachRowOnce(t *testing.T) {
 			record(t, box, keyed(fmt.Sprint("k", k), 5)...)
 		}
 		for range 5 {
-			start(t, t.Context(), newBox(t, db, f, outbox.WithBatch(3), outbox.WithPoll(200*time.Millisecond)))
+			start(t, t.Context(), newBox(t, db, f, outbox.WithActiveRelays(5), outbox.WithBatch(3), outbox.WithPoll(200*time.Millisecond)))
 		}
 		f.awaitVirtual(t, 100)
 		await.Virtual(30 * time.Second) // the relays share the leases; no row may be sent again
@@ -185,7 +185,7 @@ func TestNewRelayGetsItsShareWithinALeaseTime(t *testing.T) {
 			await.Work(time.Second)
 			return nil
 		}
-		options := []outbox.Option{outbox.WithLeaseTTL(10 * time.Second), outbox.WithWorkers(1), outbox.WithBatch(10)}
+		options := []outbox.Option{outbox.WithLeaseTTL(10 * time.Second), outbox.WithWorkers(1), outbox.WithBatch(10), outbox.WithActiveRelays(2)}
 		const keys, each = 64, 16
 		first := newBox(t, db, f, options...)
 		for k := range keys {
@@ -264,7 +264,7 @@ func TestRunningRelayTakesOverAtItsNextRenewal(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const ttl, keys = 9 * time.Second, 20
 		db, f := openDB(t), newFake()
-		options := []outbox.Option{outbox.WithLeaseTTL(ttl), outbox.WithPoll(200 * time.Millisecond)}
+		options := []outbox.Option{outbox.WithLeaseTTL(ttl), outbox.WithPoll(200 * time.Millisecond), outbox.WithActiveRelays(2)}
 		start(t, t.Context(), newBox(t, db, f, options...))
 		await.Virtual(400 * time.Millisecond)
 		dying := newBox(t, db, f, options...)

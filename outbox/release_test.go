@@ -26,7 +26,7 @@ func TestReleasedRangesAreTakenAtTheNextPoll(t *testing.T) {
 		f := newFake()
 		stop := start(t, t.Context(), newBox(t, db, f, outbox.WithLeaseTTL(longLease), outbox.WithPoll(10*time.Minute)))
 		await.Virtual(time.Second)
-		second := newBox(t, db, f, outbox.WithLeaseTTL(longLease), outbox.WithPoll(time.Minute))
+		second := newBox(t, db, f, outbox.WithLeaseTTL(longLease), outbox.WithPoll(time.Minute), outbox.WithActiveRelays(2))
 		start(t, t.Context(), second)
 		await.Virtual(longLease/3 + 61*time.Second) // the first relay renews, and releases half of the ranges
 		if n, free := owners(t, db); n != 2 || free != 0 {

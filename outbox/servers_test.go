@@ -286,7 +286,7 @@ func TestFiveRelaysSendOnceAndOneDies(t *testing.T) {
 		}
 		var stops []func() error
 		for range 5 {
-			relay := newBox(t, db, f, outbox.WithBatch(3), outbox.WithWorkers(1), outbox.WithLeaseTTL(longLease), outbox.WithPoll(longLease/10))
+			relay := newBox(t, db, f, outbox.WithActiveRelays(5), outbox.WithBatch(3), outbox.WithWorkers(1), outbox.WithLeaseTTL(longLease), outbox.WithPoll(longLease/10))
 			stops = append(stops, start(t, t.Context(), relay))
 		}
 		await.Virtual(longLease)

@@ -17,7 +17,7 @@ func TestIdleRelayDeletesTheRowsOfOtherRelays(t *testing.T) {
 	t.Parallel()
 	eachDialect(t, func(t *testing.T, db *sql.DB) {
 		f := newFake()
-		opts := []outbox.Option{outbox.WithRetention(time.Millisecond), outbox.WithLeaseTTL(time.Second)}
+		opts := []outbox.Option{outbox.WithRetention(time.Millisecond), outbox.WithLeaseTTL(time.Second), outbox.WithActiveRelays(2)}
 		idle, busy := newBox(t, db, f, opts...), newBox(t, db, f, opts...)
 		for _, box := range []*outbox.Outbox{idle, busy} {
 			start(t, t.Context(), box)

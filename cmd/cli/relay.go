@@ -51,7 +51,7 @@ func relayCommand(own ownDrivers) *cobra.Command {
 	c := &cobra.Command{
 		Use: "relay", Short: "Run the outbox relays as a standalone process", Args: usage(cobra.NoArgs),
 		Long: `Runs the relays for a config file's outboxes in a separate process. The relays inside the services can keep running, or you can disable them
-with relay: false. Any number of relays can run at once: they share the work through leases, and if one dies, the others take over when its
+with relay: false. Any number of relays can run at once: by default one is active, and if it dies, a standby takes over when its
 leases expire.
 
 Logs are written to standard error as JSON. On SIGINT or SIGTERM, the relay marks the events that it has published before it exits.`,

@@ -139,8 +139,8 @@ func All() []Spec {
 		{OutboxAttempts, events, "Attempts to send a row to the broker, by result.", []string{LabelOutbox, LabelOutcome}},
 		{OutboxLostMarks, events, "Rows that could not be marked as published because the lease had expired. They were published twice.", outbox},
 		{OutboxInFlight, events, "Rows that were read but not yet marked.", outbox},
-		{OutboxPaused, "", "1 while the broker is unavailable and the relay only sends probes.", outbox},
-		{OutboxLeases, "{lease}", "Key ranges leased by this process's relay.", outbox},
+		{OutboxPaused, "", "1 while a broker is unavailable and the relay only sends it probes.", outbox},
+		{OutboxLeases, "{lease}", "Key ranges leased by this process's relay, out of 16. It is 0 on standby.", outbox},
 		{OutboxPublishTime, seconds, "Latency from recording an event, in its transaction, until the broker accepts it. Replays are excluded.", outbox},
 
 		{BusEvents, events, "Deliveries, by outcome.", append(handled[:3:3], LabelOutcome)},

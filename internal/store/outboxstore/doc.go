@@ -36,6 +36,7 @@
 // For a relay:
 //
 //	lease.go                 [Leases] claims, renews and releases a relay's leases
+//	  members.go             decides which relays are active, and which are on standby
 //	  routes.go              stores the plans for changes of broker, together with the leases
 //	due.go                   [DueEvents] moves due events to seambus_outbox
 //	  duefloor.go            leaves out scheduled events that have gone, on PostgreSQL

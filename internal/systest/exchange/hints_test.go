@@ -81,7 +81,13 @@ func logDelaysOfRollout(t *testing.T, d dialecttest.Database, released, current 
 			replicas[0].stop(t)
 			replicas = []*process{replicas[1], next}
 			awaitHalves(t, db, "seambus_log_positions")
-			awaitHalves(t, db, "seambus_outbox_leases")
+			if phase.name != "new" {
+				awaitHalves(t, db, "seambus_outbox_leases")
+				return
+			}
+			await.That(t, "one relay has all ranges", func() bool {
+				return countRows(t, db, `(SELECT FROM seambus_outbox_leases WHERE owner <> '' GROUP BY owner HAVING count(*) = 16) AS active`) == 1
+			})
 		})
 		measure(phase.name, work)
 	}

@@ -16,8 +16,9 @@ import (
 // pipeline reads, publishes and marks the rows of one broker. Each pipeline has its own circuit
 // breaker, workers and memory budget, so an outage or a backlog of one broker does not delay another.
 type pipeline struct {
-	topics store.TopicFilter
+	destination
 
+	reach    reachability
 	inFlight *inFlight
 	reader   *reader
 	balancer *balancer
@@ -67,7 +68,7 @@ func (d destination) inDatabase() bool {
 // newPipeline connects the components of a destination with those that all pipelines share.
 func (r *runner) newPipeline(to destination, publisher message.Publisher) *pipeline {
 	s, rows := r.session, r.store.Unpublished.Of(to.topics)
-	p := &pipeline{topics: to.topics, inFlight: newInFlight(), breaker: newBreaker(s, to.name)}
+	p := &pipeline{destination: to, inFlight: newInFlight(), breaker: newBreaker(s, to.name)}
 	p.reader = &reader{
 		session: s, rows: rows, leases: r.leases, inFlight: p.inFlight, floor: r.floor,
 		pace: r.pace, poller: r.poller, breaker: p.breaker, subscriptions: r.subscriptions,

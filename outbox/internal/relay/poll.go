@@ -27,8 +27,8 @@ type poller struct {
 
 	longestAlone time.Duration // the longest interval of a relay that is alone on SQLite
 
-	expectUntil  time.Time   // see expectMore
-	hintsDelayed atomic.Bool // set by the listener
+	expectUntil time.Time   // see expectMore
+	notified    atomic.Bool // another process has sent a notification; set by the listener
 }
 
 // plan returns the time of the next poll. For active and polled, see [runner.next]; for alone, [lease.alone].
@@ -74,17 +74,26 @@ func (p *poller) hinted(h hint.Hint) {
 	switch {
 	case h.Parts == hint.Anything: // from an operator, or a relay that has released ranges
 		p.Changed()
+	case h.Parts == polling:
+		p.quietUntil.Store(int64(time.Since(p.created) + quietFor))
 	case p.mayOwn(store.Mask(h.Parts)):
-		p.hintsDelayed.Store(h.Parts&delayed != 0)
+		p.notified.Store(true)
 		p.Wake()
 	}
 }
 
-// expectMore follows a read that found all pending rows. If they come so fast that their hints are
-// delayed, the relay polls until the next hint is due.
+// expectMore follows a read that found all pending rows. If rows of other processes arrive so fast that the
+// relay pauses between reads, notifications would only cost time in all processes. The relay then polls for
+// a while and, if it has all ranges, asks the others to send none.
 func (p *poller) expectMore(now time.Time, rows int, readAt time.Time) {
-	if rows > 0 && readAt.After(now) && p.hintsDelayed.Load() {
-		p.expectUntil = now.Add(hintPause)
+	if rows == 0 || !readAt.After(now) || p.expectUntil.Sub(now) > quietFor/2 {
+		return
+	}
+	if p.notified.Swap(false) || now.Before(p.expectUntil) {
+		p.expectUntil = now.Add(quietFor + quietFor/3)
+		if store.Mask(p.owned.Load()) == allRanges {
+			p.cfg.Hints.Send(hint.Hint{Parts: polling})
+		}
 	}
 }
 

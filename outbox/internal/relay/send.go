@@ -54,7 +54,10 @@ func (s *sender) startCall(ctx context.Context, c class, size int, now time.Time
 	if restricted {
 		f.backlogs.calls++
 	}
-	refusal := s.topics.begin(c.topic, now)
+	refusal, done := s.topics.begin(c.topic, now), func() {}
+	if probe {
+		ctx, done = s.untilStop(ctx) // it will probably time out, and must not delay the handover of other brokers
+	}
 	s.inBackground(func() func() {
 		if refusal != nil {
 			refuse(batch, refusal)
@@ -62,6 +65,7 @@ func (s *sender) startCall(ctx context.Context, c class, size int, now time.Time
 			s.caller.send(ctx, c.topic, batch)
 		}
 		return func() {
+			defer done()
 			if restricted {
 				f.backlogs.calls--
 			}

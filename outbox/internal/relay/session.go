@@ -12,9 +12,10 @@ import (
 type session struct {
 	*Relay // shared with other goroutines
 
-	log    *slog.Logger
-	kill   context.CancelFunc // ends the loop
-	killed error              // a test killed the relay: nothing more is written
+	log      *slog.Logger
+	stopping context.Context    // is canceled when the loop ends
+	kill     context.CancelFunc // ends the loop
+	killed   error              // a test killed the relay: nothing more is written
 
 	results    chan func() // from goroutines in the background
 	background int         // number of these goroutines
@@ -39,6 +40,13 @@ func (c *session) apply(result func()) {
 			return
 		}
 	}
+}
+
+// untilStop returns a context that is canceled as soon as the loop ends, without a grace period.
+func (c *session) untilStop(ctx context.Context) (_ context.Context, done func()) {
+	ctx, cancel := context.WithCancel(ctx)
+	stop := context.AfterFunc(c.stopping, cancel)
+	return ctx, func() { stop(); cancel() }
 }
 
 // die stops the relay as a killed process would stop.

@@ -23,9 +23,9 @@ func (p *pipeline) awaitsAcks() bool {
 	return !p.sender.caps.Durable && p.inFlight.anyRow(func(it *item) bool { return it.sent && !it.acked })
 }
 
-// mustStepDown reports whether the relay has lost a broker that another relay may reach.
+// mustStepDown reports whether the relay has lost a broker that another relay can reach.
 func (r *runner) mustStepDown() bool {
-	return r.leases.claim.Relays > 1 && r.pipelines.any((*pipeline).lost)
+	return r.leases.claim.Successor && len(r.leases.claim.Tokens) > 0 && r.pipelines.any((*pipeline).lost)
 }
 
 // drains reports whether a pipeline must start no further call, because the relay can step down only when

@@ -74,14 +74,10 @@ func (r *Relay) CommittedIn(ranges store.Mask) {
 		r.Wake()
 	}
 	others := hint.Parts(ranges &^ store.Mask(r.owned.Load()))
-	if others == 0 || r.cfg.Hints == nil {
+	if others == 0 || r.cfg.Hints == nil || r.quietUntil.Load() > int64(time.Since(r.created)) {
 		return
 	}
-	delay := r.commits.delay(time.Now())
-	if delay > 0 {
-		others |= delayed
-	}
-	r.cfg.Hints.SendWithin(delay, hint.Hint{Parts: others})
+	r.cfg.Hints.SendWithin(r.commits.delay(time.Now()), hint.Hint{Parts: others})
 }
 
 // mayOwn reports whether rows of these ranges may be for this relay. A relay without hints always looks:
@@ -117,9 +113,6 @@ type commits struct {
 	calls    int        // of Committed since began
 	older    store.Mask // of the transactions that were expected before began
 	pace     pace       // of the hints
-
-	crowdedUntil time.Time // until then each hint waits for crowdedDelay; see [pace.count]
-	crowdedDelay time.Duration
 }
 
 // isKey reports whether a map takes tx. It may have any type of the program.
@@ -211,26 +204,17 @@ func (c *commits) reported(now time.Time) (ranges store.Mask, last bool) {
 const (
 	// hintPause is the longest delay of a hint, at more than 200 commits a second for other relays.
 	hintPause = 50 * time.Millisecond
-	// delayed is a part beyond the ranges. It says that the sender delays its hints.
-	delayed = hint.Parts(1) << store.Ranges
+	// polling is a part beyond the ranges. It says that the sender has all ranges, and needs no
+	// notifications for quietFor.
+	polling  = hint.Parts(2) << store.Ranges
+	quietFor = 300 * time.Millisecond
 )
 
 // delay counts a commit for other relays, and returns how long its hint may wait.
 func (c *commits) delay(now time.Time) time.Duration {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	delay := c.pace.within(hintPause, now, 1, store.Ranges).Sub(now)
-	if now.Before(c.crowdedUntil) {
-		return max(delay, c.crowdedDelay)
-	}
-	return delay
-}
-
-// delayUntil delays all hints while the outbox is crowded.
-func (c *commits) delayUntil(until time.Time, delay time.Duration) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	c.crowdedUntil, c.crowdedDelay = until, delay
+	return c.pace.within(hintPause, now, 1, store.Ranges).Sub(now)
 }
 
 // announceRelease wakes the other relays, so that they take the ranges that this one has released.

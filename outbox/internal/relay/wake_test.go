@@ -18,7 +18,7 @@ func owner() *poller {
 func TestHintWakesOnlyTheOwnerOfItsRanges(t *testing.T) {
 	t.Parallel()
 	for parts, want := range map[hint.Parts]struct{ wakes, asks bool }{
-		0b100: {}, 0b100 | delayed: {}, 0b110: {wakes: true}, hint.AllParts: {wakes: true}, hint.Anything: {wakes: true, asks: true},
+		0b100: {}, polling: {}, 0b110: {wakes: true}, hint.AllParts: {wakes: true}, hint.Anything: {wakes: true, asks: true},
 	} {
 		r := owner()
 		r.hinted(hint.Hint{Parts: parts})

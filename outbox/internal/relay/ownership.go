@@ -25,7 +25,7 @@ func (r *runner) maintainLeases(ctx context.Context, now time.Time, woken bool) 
 				p.reader.unread = true
 			}
 		}
-		if err := l.renew(ctx, now, ttl); err != nil {
+		if err := r.renew(ctx, now, ttl); err != nil {
 			return false, err
 		}
 		renewed = true
@@ -37,7 +37,7 @@ func (r *runner) maintainLeases(ctx context.Context, now time.Time, woken bool) 
 	// The release may have come after the renewal above. Without a renewal now, the rows of these ranges
 	// would wait for a third of the TTL.
 	if changes.Released != 0 && changes.Released != l.changes.Released {
-		if err := l.renew(ctx, now, ttl); err != nil {
+		if err := r.renew(ctx, now, ttl); err != nil {
 			return false, err
 		}
 		renewed = true
@@ -61,6 +61,24 @@ func (r *runner) maintainLeases(ctx context.Context, now time.Time, woken bool) 
 		l.guard.renewed(term{l.until, ttl})
 	}
 	return true, l.release(ctx, r.withoutRows(surplus))
+}
+
+// renew reports the relay's brokers, renews its leases, and acts on its new role.
+func (r *runner) renew(ctx context.Context, now time.Time, ttl time.Duration) error {
+	l := r.leases
+	wasStandby := l.standby()
+	l.member.Unreachable = r.unreachable()
+	if err := l.renew(ctx, now, ttl); err != nil {
+		return err
+	}
+	r.checkBrokers()
+	switch {
+	case l.standby() && !wasStandby:
+		r.log.Debug("relay on standby")
+	case wasStandby && !l.standby():
+		r.log.Info("standby relay takes over", "ranges", l.claim.Share)
+	}
+	return nil
 }
 
 // findsWork is the poll of a relay without leases. A discard makes no row pending, but it releases a key.
