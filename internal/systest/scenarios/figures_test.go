@@ -40,3 +40,9 @@ func (f *rolloutFigures) answer(number int, asked time.Time) {
 func (f *rolloutFigures) String() string {
 	return fmt.Sprintf("%d of %d calls; %.0f s; %d of %d answers", f.repeated, len(f.recorded), f.longestWait.Seconds(), f.stale, f.answers)
 }
+
+// startStopwatch returns a function that reports the time since this call. Use it only for figures.
+func startStopwatch() (elapsed func() time.Duration) {
+	began := time.Now()
+	return func() time.Duration { return time.Since(began) }
+}

@@ -95,13 +95,13 @@ func (l *seatLoad) round(during func(), callers ...*process) int {
 // untilRecovered runs event during the first round, and continues until five rounds in a row have no
 // timeout. It describes the timeouts.
 func (l *seatLoad) untilRecovered(event func(), callers ...*process) string {
-	began, once := time.Now(), sync.OnceFunc(event)
+	elapsed, once := startStopwatch(), sync.OnceFunc(event)
 	var lasted time.Duration
 	var timeouts, rounds, clean int
 	l.w.await("all calls succeed", func() bool {
 		rounds, clean = rounds+1, clean+1
 		if n := l.round(once, callers...); n > 0 {
-			timeouts, clean, lasted = timeouts+n, 0, time.Since(began)
+			timeouts, clean, lasted = timeouts+n, 0, elapsed()
 		}
 		return clean == 5
 	})
