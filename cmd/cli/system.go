@@ -89,16 +89,16 @@ func (s *loadedService) database(ctx context.Context, name string, ping bool) (s
 	if !p.dialect.Shared() {
 		return p.openUntouched()
 	}
+	if ping {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, fleet.PingTimeout)
+		defer cancel()
+	}
 	db, err := s.config.Databases[name].Open(ctx)
 	if err != nil {
 		return system.Database{}, err
 	}
 	dbpool.Of(db).OnlyInspect()
-	if ping {
-		if err := fleet.Ping(ctx, db); err != nil {
-			return system.Database{}, errors.Join(err, db.Close())
-		}
-	}
 	return system.Database{DB: db, PoolSize: dbpool.Of(db).Connections().Size(), Close: db.Close}, nil
 }
 

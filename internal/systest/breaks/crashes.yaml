@@ -28,8 +28,8 @@
 
 - promise: Replicas find an event that kills them in turn.
   file: bus/internal/dispatch/crashloop/tracker.go
-  old: 'c.marks.Crashes >= maxCrashes'
-  new: 'false'
+  old: 'return &consume.ExhaustedError{Attempts: crashes, Err: errCrashLoop}'
+  new: '_ = errCrashLoop'
   package: bus
   test: TestEventThatKillsReplicasInTurnBecomesADeadLetter
 

@@ -7,8 +7,8 @@
 
 - promise: A deadline waits for an earlier event.
   file: saga/deadline.go
-  old: set.At}); err != nil {
-  new: set.At}); false {
+  old: mayRun(ctx, d); err != nil {
+  new: mayRun(ctx, d); false {
   package: saga
   test: TestDeadlineAndLaterEventWaitForAnEarlierEvent
 

@@ -6,16 +6,16 @@
   test: TestKitBringsItsSQLiteDriverUnlessATagLeavesItOut
 
 - promise: Settle does not wait for a deadline that needs an operator.
-  file: bus/bustest/replays.go
-  old: "n > r.countBlocked(s, since)"
-  new: "n > 0"
+  file: internal/store/inboxstore/lanes.go
+  old: "max(n-blocked, 0)"
+  new: "max(n, blocked)"
   package: saga
   test: TestSettleWaitsForADeadlineUnlessItNeedsAnOperator
 
 - promise: Settle waits for a deadline that an operator has freed.
-  file: bus/bustest/replays.go
-  old: "at.After(since) && "
-  new: ""
+  file: internal/store/inboxstore/blocks.go
+  old: "return !slices.Contains(dead, seq)"
+  new: "return len(dead) < 0"
   package: saga
   test: TestSettleWaitsForADeadlineUnlessItNeedsAnOperator
 
