@@ -4,6 +4,7 @@
   new: 'false || '
   package: internal/db/pgxpipe
   test: TestAStatementDoesNotRunIfItsBeginFails
+  level: all
 
 - promise: An event that is sent with COMMIT follows the locks of deferred triggers.
   file: internal/db/pgxpipe/wire.go
@@ -11,6 +12,7 @@
   new: 'statement{text: "SELECT 1"}'
   package: outbox
   test: TestOnPostgresEventsThatAreSentWithCommitKeepTheCommitOrder
+  level: all
 
 - promise: On sql, an idle process notices each change although it downloads only checksums.
   file: transport/sqllog/cache.go
@@ -18,3 +20,4 @@
   new: 'if true {'
   package: transport/sqllog
   test: TestIdleProcessDownloadsOnlyChecksumsAndNoticesEachChange
+  level: all
