@@ -58,8 +58,8 @@ type holdTarget struct {
 	inHandler bool
 }
 
-// insertAtCommit is [Outbox.insert] on MySQL. It returns the number of new rows that are written already.
-func (o *Outbox) insertAtCommit(ctx context.Context, tx Execer, keys event.Keys, rows []store.Row) (written int64, _ error) {
+// bufferUntilCommit is [Outbox.insert] on MySQL. It returns the number of new rows that are written already.
+func (o *Outbox) bufferUntilCommit(ctx context.Context, tx Execer, keys event.Keys, rows []store.Row) (written int64, _ error) {
 	if len(rows) == 0 {
 		return 0, nil
 	}
@@ -141,9 +141,9 @@ func (o *Outbox) lookUpIDs(ctx context.Context, tx Execer, keys event.Keys, targ
 	}
 	for i := range rows {
 		if _, stored := slices.BinarySearch(places, i); stored {
-			err = checkSkipped(ctx, tx, keys, rows[i:i+1], o.store.Writer.CompareVisible)
+			err = checkDuplicates(ctx, tx, keys, rows[i:i+1], o.store.Writer.CompareVisible)
 		} else {
-			err = refuseRival(ctx, keys, &rows[i], buffered[rows[i].ID])
+			err = checkSameEvent(ctx, keys, &rows[i], buffered[rows[i].ID])
 		}
 		if err != nil {
 			return err

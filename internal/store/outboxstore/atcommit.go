@@ -22,12 +22,12 @@ const deferrableBytes = 32 << 10
 // deferrable reports whether rows fit into one small INSERT that cannot skip any of them.
 func (s *Writer) deferrable(rows []Row) bool {
 	n, size := FirstInsert(rows)
-	return s.Name() == dialect.Postgres && n == len(rows) && 0 < n && n <= insertKnown && size <= deferrableBytes && own(rows)
+	return s.Name() == dialect.Postgres && n == len(rows) && 0 < n && n <= maxCachedRows && size <= deferrableBytes && generatedIDs(rows)
 }
 
 // atCommitTexts contains the statements whose [insertArgs] are followed by at_commit, by their number of rows.
-var atCommitTexts = func() (texts [insertKnown + 1]string) {
-	for n := 1; n <= insertKnown; n++ {
+var atCommitTexts = func() (texts [maxCachedRows + 1]string) {
+	for n := 1; n <= maxCachedRows; n++ {
 		flag := `, $` + strconv.Itoa(n*insertColumns+1)
 		texts[n] = strings.NewReplacer(`{sqlite , created_at}`, `, at_commit`, `{sqlite , $0}`, flag).Replace(insertText(n, true, false))
 	}

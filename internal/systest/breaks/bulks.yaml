@@ -14,7 +14,7 @@
 
 - promise: A bulk on PostgreSQL has an argument for each column, and not for each value.
   file: internal/store/outboxstore/insert.go
-  old: 'len(rows) > insertKnown {'
+  old: 'len(rows) > maxCachedRows {'
   new: 'len(rows) > insertRows {'
   package: outbox
   test: TestBulkOnPostgresWritesTheSameRowsWithFourteenArgumentsAtMost

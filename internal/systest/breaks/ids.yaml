@@ -28,8 +28,8 @@
 
 - promise: Record refuses the id of an event with another type.
   file: outbox/record_ids.go
-  old: if rival.Type == r.Type && rival.Key == r.Key {
-  new: if rival.Key == r.Key {
+  old: if existing.Type == r.Type && existing.Key == r.Key {
+  new: if existing.Key == r.Key {
   package: outbox
   test: TestIDOfAnotherEventIsRefused
 
