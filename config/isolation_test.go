@@ -8,11 +8,13 @@ import (
 
 	"github.com/ThreeDotsLabs/watermill/message"
 	"github.com/go-sql-driver/mysql"
+	"github.com/jackc/pgx/v5/stdlib"
 
 	"github.com/seambus/seambus/config"
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/inbox"
 	"github.com/seambus/seambus/internal/db/dialect"
+	"github.com/seambus/seambus/internal/db/pgxpipe"
 	"github.com/seambus/seambus/internal/testkit/configtest"
 	"github.com/seambus/seambus/internal/testkit/dialecttest"
 )
@@ -47,6 +49,22 @@ func TestMySQLIsOpenedWithTheDriverThatSavesRoundTrips(t *testing.T) {
 	conn.Raw(func(raw any) error {
 		if _, ok := raw.(interface{ AdoptNextTx() }); !ok {
 			t.Errorf("the connection is a %T", raw)
+		}
+		return nil
+	})
+}
+
+func TestPostgresDefersStatementsAndStillYieldsPgxsConnection(t *testing.T) {
+	t.Parallel()
+	file := "version: 1\ntransport: memory\ndatabases: {main: {url: '" + dialecttest.Postgres(t).DSN + "'}}\n"
+	conn, err := configtest.Open(t, file).DB("main").Conn(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer conn.Close()
+	conn.Raw(func(raw any) error {
+		if c, ok := raw.(*stdlib.Conn); !ok || !pgxpipe.Enabled(c.Conn()) {
+			t.Errorf("the connection is a %T, or defers no statements", raw)
 		}
 		return nil
 	})
