@@ -37,6 +37,8 @@ type service struct {
 	River  bool `json:"river"`
 	Topics int  `json:"topics"` // that get events
 	Idle   int  `json:"idle"`   // further topics
+	// Readme omits pgxdb.WithPools. The process then cannot count its round trips.
+	Readme bool `json:"readme"`
 
 	program string // that the replicas run; default: this one
 }
@@ -55,7 +57,11 @@ func (v service) start(ctx context.Context, s *shop) (path, error) {
 	if v.River {
 		return viaRiver{once: idWithBegin, defaults: true}.start(ctx, s)
 	}
-	app, err := openApp(ctx, s.d, transportSQL)
+	open := openApp
+	if v.Readme {
+		open = openAsReadme
+	}
+	app, err := open(ctx, s.d, transportSQL)
 	if err != nil {
 		return path{}, err
 	}
@@ -79,7 +85,12 @@ func (v service) start(ctx context.Context, s *shop) (path, error) {
 // openApp opens Seambus as the guide recommends.
 func openApp(ctx context.Context, d *stand.Database, transport string, more ...config.Option) (*seambus.App, error) {
 	pools := pgxdb.WithPools(func(c *pgxpool.Config) { d.UseLink(c.ConnConfig) })
-	return openFile(ctx, fmt.Sprintf(serviceFile, transport, d.URL()), append(more, pools)...)
+	return openAsReadme(ctx, d, transport, append(more, pools)...)
+}
+
+// openAsReadme opens Seambus without pgxdb.WithPools, so it does not use d.Link.
+func openAsReadme(ctx context.Context, d *stand.Database, transport string, more ...config.Option) (*seambus.App, error) {
+	return openFile(ctx, fmt.Sprintf(serviceFile, transport, d.URL()), more...)
 }
 
 // openFile opens Seambus with a configuration file that has this text.
@@ -132,8 +143,8 @@ func (v service) replicas(ctx context.Context, d *stand.Database, n int) (replic
 	return startReplicas(ctx, replicaPlan{Service: &v, DSN: d.DSN, program: v.program}, n)
 }
 
-// divided is true when each of $1 replicas relays some keys, and reads some partitions of each topic.
-const divided = `SELECT (SELECT count(DISTINCT owner) = $1 AND bool_and(owner <> '') FROM seambus_outbox_leases) AND
+// divided is true when all keys have a relay, and each of $1 replicas reads some partitions of each topic.
+const divided = `SELECT (SELECT bool_and(owner <> '') FROM seambus_outbox_leases) AND
 (SELECT count(DISTINCT (topic, owner)) = $1 * count(DISTINCT topic) AND bool_and(owner <> '') FROM seambus_log_positions)`
 
 // deploy starts n replicas, and returns when the query ready says that they have divided their work.

@@ -55,9 +55,10 @@ func ordinaryGrowth() frame.Experiment {
 	}
 }
 
-// dividedEvenly is true when the shares of $1 replicas differ by at most one range, and one partition.
+// dividedEvenly is true when the shares of $1 replicas differ by at most one range, and one partition. One
+// active relay may also have all ranges.
 const dividedEvenly = `SELECT bool_and(even) FROM (
-  SELECT count(*) = $1 AND max(n) - min(n) <= 1 AND bool_and(owner <> '') AS even FROM (
+  SELECT (count(*) = $1 OR kind = 'ranges' AND count(*) = 1) AND max(n) - min(n) <= 1 AND bool_and(owner <> '') AS even FROM (
     SELECT 'ranges' AS kind, owner, count(*) AS n FROM seambus_outbox_leases GROUP BY owner UNION ALL
     SELECT 'partitions', owner, count(*) FROM seambus_log_positions GROUP BY owner
   ) shares GROUP BY kind

@@ -16,7 +16,7 @@ func tenReplicas() frame.Experiment {
 	return frame.Experiment{
 		Name:     "ten-replicas",
 		Question: "What is the highest rate of ten replicas, and how long does an event take at lower rates?",
-		How: "Ten processes each have the producer and the handler of \"wholepath\", and are opened as in \"ordinary-delay\", with one topic. " +
+		How: "Ten processes each have the producer and the handler of \"wholepath\", and have the README's setup, with one topic. " +
 			"30 producers place 360 orders, which are not measured, and then 2,400 as fast as they can. The clock runs until the last call of " +
 			"the handler. Then orders come at random times and processes: 450 at 300 a second, and 150 at 100 a second. Their delay is " +
 			"the time from the commit to the call of the handler.",
@@ -27,7 +27,7 @@ func tenReplicas() frame.Experiment {
 				c := crowd{v, frame.Of(size, 2, 10, 10), frame.Of(size, 30, 1200, 2400), frame.Of(size, 30*time.Millisecond, time.Second, 1500*time.Millisecond)}
 				return frame.Side{Name: name, Run: onDatabase(frame.Postgres, c.run)}
 			}
-			return []frame.Case{{Name: "postgres", Sides: []frame.Side{side("seambus", service{Topics: 1}), side("river", service{River: true})}}}
+			return []frame.Case{{Name: "postgres", Sides: []frame.Side{side("seambus", service{Topics: 1, Readme: true}), side("river", service{River: true})}}}
 		},
 	}
 }
@@ -70,9 +70,8 @@ func (c crowd) run(ctx context.Context, d *stand.Database) (_ frame.Sample, err 
 		}
 		last := slices.MaxFunc(calls, func(a, b call) int { return a.At.Compare(b.At) })
 		return all.delays(first).With(frame.Sample{
-			frame.Rate:  float64(n) / last.At.Sub(began).Seconds(),
-			frame.Trips: float64(after.Trips-before.Trips) / float64(n),
-			frame.CPU:   float64((after.CPU - before.CPU).Microseconds()) / float64(n),
+			frame.Rate: float64(n) / last.At.Sub(began).Seconds(),
+			frame.CPU:  float64((after.CPU - before.CPU).Microseconds()) / float64(n),
 		}), nil
 	}
 	atOnce := func(i int) (int, time.Time) { return i % (3 * len(all)), time.Time{} }
@@ -80,7 +79,7 @@ func (c crowd) run(ctx context.Context, d *stand.Database) (_ frame.Sample, err 
 		return nil, err
 	}
 	highest, err := step(c.events, atOnce)
-	sample := highest.Only(frame.Rate, frame.Trips, frame.CPU)
+	sample := highest.Only(frame.Rate, frame.CPU)
 	for _, rate := range []float64{300, 100} {
 		if err != nil {
 			return nil, err
@@ -91,7 +90,7 @@ func (c crowd) run(ctx context.Context, d *stand.Database) (_ frame.Sample, err 
 			due = due.Add(time.Duration(random.ExpFloat64() / rate * float64(time.Second)))
 			return random.IntN(3 * len(all)), due
 		})
-		for name, value := range steady.Only(frame.P50, frame.P99, frame.Trips) {
+		for name, value := range steady.Only(frame.P50, frame.P99) {
 			sample[fmt.Sprint(name, " at ", rate, "/s")] = value
 		}
 	}

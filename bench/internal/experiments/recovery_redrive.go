@@ -22,7 +22,7 @@ func recoveryRedrive() frame.Experiment {
 	return frame.Experiment{
 		Name:     "recovery-redrive",
 		Question: "How fast are redriven letters handled, beside a live backlog?",
-		How: "5,000 events of 500 bytes pass the transport sql to a handler that writes nothing. The process is opened as in \"ordinary-delay\". " +
+		How: "5,000 events of 500 bytes pass the transport sql to a handler that writes nothing. The process has the README's setup. " +
 			"The clock of a redrive runs from the order to the last call. The clock of the live backlog runs from the `Record` of all events " +
 			"to the last call. In the first case each event is a letter with its own key. In the second case there are 1,000 letters, and " +
 			"four events are held behind each. Each event must be handled once, and in its order.",
@@ -62,8 +62,7 @@ func (r recovery) start(ctx context.Context, d *stand.Database, transport string
 	if err != nil {
 		return nil, err
 	}
-	d.Link = new(stand.Link)
-	app, err := openApp(ctx, d, transport, config.WithLogger(slog.New(slog.DiscardHandler))) // each letter is an error in the log
+	app, err := openAsReadme(ctx, d, transport, config.WithLogger(slog.New(slog.DiscardHandler))) // each letter is an error in the log
 	if err != nil {
 		return nil, err
 	}

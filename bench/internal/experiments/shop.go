@@ -44,13 +44,27 @@ var letters = sync.OnceValue(func() string {
 	return string(text)
 })
 
-func order(n int) placed { return orderOf(n, 0) }
+// prose compresses to about a third, as typical JSON does.
+var prose = sync.OnceValue(func() string {
+	words := strings.Fields("sku quantity price currency EUR warehouse status reserved shipped customer address street city discount tax total")
+	var text []byte
+	for len(text) < 1<<20 {
+		text = fmt.Appendf(text, "%s_%s: %d, ", words[rand.N(len(words))], words[rand.N(len(words))], rand.N(100_000))
+	}
+	return string(text)
+})
 
-// orderOf returns an order whose JSON has about this size. Zero means 500 bytes.
-func orderOf(n, bytes int) placed {
-	length := cmp.Or(bytes, 500) - len(`{"N":1000,"Note":""}`)
-	at := n * length % (len(letters()) - length)
-	return placed{N: n, Note: letters()[at : at+length]}
+func order(n int) placed { return load{}.order(n) }
+
+// order returns an order whose JSON has about the size l.bytes.
+func (l load) order(n int) placed {
+	text := letters
+	if l.compressible {
+		text = prose
+	}
+	length := cmp.Or(l.bytes, 500) - len(`{"N":1000,"Note":""}`)
+	at := n * length % (len(text()) - length)
+	return placed{N: n, Note: text()[at : at+length]}
 }
 
 // of returns the event as this group sees it.
@@ -202,7 +216,7 @@ func (s *shop) produce(more func(i int) bool) error {
 	for p := range producers {
 		group.Go(func() {
 			for i := p; errs[p] == nil && more(i); i += producers {
-				errs[p] = s.path.place(orderOf(from+i, s.bytes).among(s.keys))
+				errs[p] = s.path.place(s.order(from + i).among(s.keys))
 				s.placed.Add(1)
 			}
 		})

@@ -28,6 +28,8 @@ type load struct {
 	work    time.Duration // the handler sleeps for this time
 	pool    int32         // the connections of a side; default the constant connections
 	disk    bool          // measure the size of Seambus's tables
+
+	compressible bool // the events contain text instead of random letters
 }
 
 func (l load) groupCount() int { return cmp.Or(l.groups, 1) }

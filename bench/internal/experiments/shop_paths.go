@@ -28,6 +28,7 @@ var ordersTopic = event.NewTopic(stand.KafkaTopic, placed{})
 
 // viaSeambus is the path through outbox, transport and inbox. Its zero value has the defaults.
 type viaSeambus struct {
+	readme  bool          // without pgxdb.WithPools; its round trips cannot be counted
 	each    bool          // HandleBatch with Each instead of Handle
 	writes  bool          // Send and Writes instead of InTx and Handle
 	send    bool          // Send instead of InTx
@@ -49,7 +50,11 @@ func (v viaSeambus) onSQL(ctx context.Context, s *shop) (path, error) {
 
 // on starts one process with its own pool.
 func (v viaSeambus) on(ctx context.Context, s *shop, connect func(*sql.DB) (transport.Transport, error), consumes bool) (path, error) {
-	db, err := s.d.OpenAsService(ctx, int(s.poolSize()))
+	open := s.d.OpenAsService
+	if v.readme {
+		open = s.d.OpenAsReadme
+	}
+	db, err := open(ctx, int(s.poolSize()))
 	if err != nil {
 		return path{}, err
 	}

@@ -23,6 +23,7 @@ import (
 type viaRiver struct {
 	once     riverOnce
 	bySQL    bool          // the producer inserts the jobs with its own SQL
+	lz4      bool          // compresses the jobs' arguments as Seambus compresses payloads
 	fetch    time.Duration // the cooldown; default 100 ms
 	poll     time.Duration // default 100 ms
 	workers  int           // default 500
@@ -121,6 +122,9 @@ func (v viaRiver) open(ctx context.Context, s *shop) (*jobQueue, error) {
 	river.AddWorker(workers, river.WorkFunc(func(ctx context.Context, job *river.Job[placed]) error { return v.once(ctx, pool, s, job) }))
 	client, clientErr := river.NewClient(riverpgxv5.New(pool), v.config(workers))
 	_, err = pool.Exec(ctx, `CREATE TABLE IF NOT EXISTS handled (id bigint PRIMARY KEY)`)
+	if err == nil && v.lz4 {
+		_, err = pool.Exec(ctx, `ALTER TABLE river_job ALTER COLUMN args SET COMPRESSION lz4`)
+	}
 	if err := errors.Join(clientErr, err); err != nil {
 		pool.Close()
 		return nil, err

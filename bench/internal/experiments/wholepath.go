@@ -13,8 +13,9 @@ func wholePath() frame.Experiment {
 		How: "16 producers each commit an order together with its event of 500 bytes of random letters, with 1,024 keys. A handler commits one invoice " +
 			"for each event. The clock runs from the first order until the last invoice is committed, for 12,000 events. Each side has 30 connections. " +
 			"Each order must have exactly one invoice, and a second insert of an invoice fails the run.\n\n" +
-			"Seambus uses outbox, transport sql and inbox with their defaults, on the pool of `pgxdb.WithPools`, and must keep the order of each " +
-			"key. \"seambus\" has `InTx` and `Handle`. \"Writes\" has `pgxoutbox.Send` and `pgxbus.Writes`.\n\n" +
+			"Seambus uses outbox, transport sql and inbox with their defaults, and must keep the order of each key. \"seambus\" has `InTx` " +
+			"and `Handle` on the pool of a config file, as in the README. That pool's round trips cannot be counted, so one more round counts them " +
+			"with `pgxdb.WithPools`. \"Writes\" has `pgxoutbox.Send` and `pgxbus.Writes`, on the pool of `pgxdb.WithPools`.\n\n" +
 			"\"river\" is its fastest way that takes effect once with any handler: it uses `InsertManyTx`, inserts the job's id into a table in " +
 			"the handler's transaction, and completes jobs in batches. It sends BEGIN with the first statement of the producer and of the handler. " +
 			"\"river, SQL\" inserts the job into River's table with its own SQL. Its producer and its worker each send one batch that commits by " +
@@ -27,7 +28,12 @@ func wholePath() frame.Experiment {
 		Metric: frame.Rate,
 		Cases: func(size frame.Size) []frame.Case {
 			l := load{service: frame.Postgres, events: frame.Of(size, 100, 2000, 12_000), disk: true}
-			return []frame.Case{{Name: "postgres", Sides: besideRiver(l.side, viaRiver{once: idWithBegin})}}
+			sides := besideRiver(l.side, viaRiver{once: idWithBegin})
+			sides[2] = l.side("seambus", viaSeambus{readme: true}.onSQL)
+			return []frame.Case{
+				{Name: "postgres", Sides: sides},
+				{Name: "round trips", Once: true, Sides: []frame.Side{l.side("seambus, WithPools", viaSeambus{}.onSQL)}},
+			}
 		},
 	}
 }

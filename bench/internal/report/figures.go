@@ -85,7 +85,7 @@ var figures = withDistance(withReplicas(withRiver(map[string]figure{
 	"writes/river SQL": rate("wholepath", oursWrites).over(riverSQL),
 
 	"trips.writes":    {experiment: "wholepath", side: oursWrites, metric: frame.Trips},
-	"trips.handle":    {experiment: "wholepath", side: ours, metric: frame.Trips},
+	"trips.handle":    {experiment: "wholepath", side: "seambus, WithPools", metric: frame.Trips},
 	"trips.river":     {experiment: "wholepath", side: river, metric: frame.Trips},
 	"trips.river SQL": {experiment: "wholepath", side: riverSQL, metric: frame.Trips},
 
@@ -110,6 +110,10 @@ var figures = withDistance(withReplicas(withRiver(map[string]figure{
 	"ten":         rate("ten-replicas", ours),
 	"ten.river":   rate("ten-replicas", river),
 	"ten/river":   rate("ten-replicas", ours).over(river),
+
+	"large/river lz4":      rate("large-path", ours).over("river with lz4"),
+	"large.text/river":     rate("large-path", "seambus, compressible").over("river, compressible"),
+	"large.text/river lz4": rate("large-path", "seambus, compressible").over("river with lz4, compressible"),
 
 	"watch.watcher/handler": {experiment: "watch-latency", side: "watcher", by: "handler", metric: frame.P50},
 	"watch.added":           {experiment: "watch-idle", side: ours, metric: "added round trips/s"},

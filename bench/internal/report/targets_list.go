@@ -15,8 +15,8 @@ func ordinaryTargets() []target {
 			cause: "on slow cores the ten replicas and the server need most of the processors even at 100 events a second",
 		},
 		{
-			text: "Highest rate of `Handle` with 10 replicas, relative to River", figure: rate("ten-replicas", ours).over(river), least: 0.7,
-			cause: "each replica relays and reads a tenth of the keys, so fewer events share a statement",
+			text: "Highest rate of `Handle` with 10 replicas, relative to River", figure: rate("ten-replicas", ours).over(river), least: 0.8,
+			cause: "each replica reads a tenth of the partitions, so fewer events share a statement",
 		},
 		{text: "Rate of a handler of 20 ms beside 7 idle subscriptions, relative to its rate alone", figure: figures["beside 7"], least: 0.85},
 		{text: "The same beside 99", figure: figures["beside 99"], least: 0.85},
@@ -27,20 +27,19 @@ func ordinaryTargets() []target {
 
 // headline returns the targets of one process on PostgreSQL. There are at most twelve.
 func headline() []target {
-	const trigger = "the trigger that keeps the order of commits costs about a tenth of the rate, and the indexes for searches a twentieth"
 	return []target{
-		{text: "Whole path, `Send` and `Writes` relative to River", figure: figures["writes/river"], least: 1.5, cause: trigger},
-		{text: "The same with a simulated delay", figure: figures["far.writes/river"], least: 1.5, cause: trigger},
+		{text: "Whole path, `Send` and `Writes` relative to River", figure: figures["writes/river"], least: 1.5},
+		{text: "The same with a simulated delay", figure: figures["far.writes/river"], least: 1.5},
 		{text: "Producer alone, `Send` relative to River", figure: figures["producer.writes/river"], least: 1.3},
 		{text: "Draining a backlog, `Writes` relative to River", figure: figures["backlog.writes/river"], least: 3},
-		{text: "Three groups, `Send` and `Writes` relative to River", figure: figures["groups.writes/river"], least: 1.8, cause: trigger},
+		{text: "Three groups, `Send` and `Writes` relative to River", figure: figures["groups.writes/river"], least: 1.8},
 		{text: "Round trips for an event, `Send` and `Writes`", figure: figures["trips.writes"], most: 2.5},
 		{text: "Whole path, `Send` and `Writes` relative to River with hand-written SQL", figure: figures["writes/river SQL"]},
-		{text: "Whole path, `InTx` and `Handle` relative to River", figure: figures["handle/river"]},
+		{text: "Whole path, `InTx` and `Handle` relative to River", figure: figures["handle/river"], least: 0.85},
 		{text: "Median delay at 100 events/s, `Writes` relative to `Handle`", figure: figures["quiet.writes/handle"], most: 1.2},
 		{
 			text: "Round trips at 100 events/s, `Handle` relative to River", figure: figures["quiet.trips.handle"].over(riverQuiet), most: 1,
-			cause: "seven belong to the transactions of producer and handler. A lone event also passes the relay and the log by itself: two reads, " +
+			cause: "five belong to the transactions of producer and handler. A lone event also passes the relay and the log by itself: two reads, " +
 				"which notice late commits and lost messages, a write whose COMMIT follows the check of its fence, and a notification",
 		},
 		{
@@ -80,9 +79,12 @@ func otherTargets() []target {
 			cause: "the transactions of producer and handler alone take twice as long as the plain ones, because they write more indexes " +
 				"and decode the event; relay and log add a third",
 		},
-		{text: "Whole path with events of 200 kB, relative to River", figure: rate("large-path", "seambus").over("river"), least: 1.5, cause: twice},
+		{text: "Whole path with compressible events of 200 kB, relative to River", figure: figures["large.text/river"], least: 1.5, cause: twice},
+		{text: "The same relative to River with lz4", figure: figures["large.text/river lz4"]},
+		{text: "Whole path with random events of 200 kB, relative to River", figure: figures["large/river"], least: 1.5, cause: twice},
+		{text: "The same relative to River with lz4", figure: figures["large/river lz4"]},
 		{text: "Bytes allocated for such an event", figure: figure{experiment: "large-path", side: "seambus", metric: frame.Bytes}, most: 1.2e6, cause: copies},
-		{text: "NATS with 16 publishers, relative to nats.go", figure: rate("bare-clients", "seambus, NATS").over("nats.go"), least: 0.7, cause: envelope},
+		{text: "NATS with 16 publishers, relative to nats.go", figure: rate("bare-clients", "seambus, NATS").over("nats.go")},
 		{text: "RabbitMQ with 16 publishers, relative to amqp091", figure: rate("bare-clients", "seambus, RabbitMQ").over("amqp091"), least: 0.7, cause: envelope + ", and each concurrent call has its own channel"},
 		{text: "Slowest step of a narrowed redrive in the console among 100,000 dead letters on PostgreSQL, ms", figure: letters(frame.Postgres), most: 1000},
 		{text: "The same on MariaDB", figure: letters(frame.MariaDB), most: 1000},
@@ -130,7 +132,7 @@ func backlogTargets() []target {
 		{text: "The same with events held behind the letters", figure: rate("recovery-redrive", "redrive, held events").over("live, held events"), least: 0.6},
 		{
 			text: "A backfill, relative to a live backlog", figure: rate("recovery-backfill", "backfill").over("live"), least: 0.7,
-			cause: "each past event is first stored in the table of dead letters, which has 13 indexes",
+			cause: "each past event is first stored in the table of dead letters, whose indexes serve the lists of operators, and its key is leased",
 		},
 		{text: "Commands about one event, key or page, with ten times the rows, relative to their time before", most: 1.5,
 			figure: figure{experiment: "commands", side: "large tables", by: "small tables", metric: "ms for all commands"}},

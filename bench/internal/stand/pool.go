@@ -28,6 +28,17 @@ func (d *Database) URL() string {
 // OpenAsService returns a pool of this size, as a service gets it from its configuration file: on
 // PostgreSQL with pgxdb.WithPools. Close closes it.
 func (d *Database) OpenAsService(ctx context.Context, connections int) (*sql.DB, error) {
+	return d.openConfigured(ctx, connections, pgxdb.WithPools(func(c *pgxpool.Config) { d.UseLink(c.ConnConfig) }))
+}
+
+// OpenAsReadme is OpenAsService without pgxdb.WithPools, as the README shows it. Such a pool accepts no
+// dialer, so OpenAsReadme removes d.Link.
+func (d *Database) OpenAsReadme(ctx context.Context, connections int) (*sql.DB, error) {
+	d.Link = nil
+	return d.openConfigured(ctx, connections)
+}
+
+func (d *Database) openConfigured(ctx context.Context, connections int, opts ...config.Option) (*sql.DB, error) {
 	address := d.URL()
 	if d.Service == frame.MariaDB {
 		server, err := mysql.ParseDSN(d.DSN)
@@ -40,8 +51,7 @@ func (d *Database) OpenAsService(ctx context.Context, connections int) (*sql.DB,
 		}
 	}
 	text := fmt.Sprintf("version: 1\ntransport: memory\ndatabases: {main: {url: %q, max_open: %d}}\n", address, connections)
-	link := func(c *pgxpool.Config) { d.UseLink(c.ConnConfig) }
-	cfg, err := config.Parse("bench.yaml", []byte(text), pgxdb.WithPools(link), config.WithEnvironment(nil))
+	cfg, err := config.Parse("bench.yaml", []byte(text), append(opts, config.WithEnvironment(nil))...)
 	if err != nil {
 		return nil, err
 	}
