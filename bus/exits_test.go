@@ -133,7 +133,10 @@ func TestEveryExitOfADelivery(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			var got string
-			synctest.Test(t, func(t *testing.T) { got = e.run(t) })
+			synctest.Test(t, func(t *testing.T) {
+				began := time.Now()
+				got = e.run(t, &timeline{elapsed: func() time.Duration { return time.Since(began) }})
+			})
 			file := filepath.Join("testdata", "exits", name+".txt")
 			if *generate {
 				must(t, os.WriteFile(file, []byte(got), 0o600))
@@ -147,8 +150,8 @@ func TestEveryExitOfADelivery(t *testing.T) {
 	}
 }
 
-func (e exit) run(t *testing.T) string {
-	f, metrics, rec := &flow{topic: orders()}, metricstest.New(t), new(timeline)
+func (e exit) run(t *testing.T, rec *timeline) string {
+	f, metrics := &flow{topic: orders()}, metricstest.New(t)
 	options := []bus.Option{
 		bus.WithSource("/shop"), bus.WithLogger(slog.New(rec)), bus.WithMeterProvider(metrics),
 		bus.WithTracerProvider(sdktrace.NewTracerProvider(sdktrace.WithSyncer(rec))),
@@ -164,7 +167,7 @@ func (e exit) run(t *testing.T) string {
 	b := newBus(t, newMemory(t, memory.WithStrict(e.mode)), append(options, e.options...)...)
 	var calls atomic.Int32
 	handle := func(ctx context.Context, p placed) error {
-		rec.add(placedEvent(p.OrderID, p.N).ID, "call attempt=%d", middleware.Attempt(ctx))
+		rec.addLine(placedEvent(p.OrderID, p.N).ID, "call attempt=%d", middleware.Attempt(ctx))
 		if e.first != nil && calls.Add(1) <= max(e.calls, 1) {
 			return e.first(ctx, f, p)
 		}
@@ -176,7 +179,6 @@ func (e exit) run(t *testing.T) string {
 		subscribers["single"](b, f.topic, handle)
 	}
 	r := start(t, b)
-	rec.began = time.Now()
 	if e.events == nil {
 		e.events = []event.Event{placedEvent(1, 1)}
 	}
@@ -204,15 +206,15 @@ func outcomeCounts(metrics string) (text string) {
 // timeline records handler calls, the spans of deliveries and the log lines about events. It is a
 // slog.Handler and a span exporter.
 type timeline struct {
-	began time.Time
-	lines await.Buffer
+	elapsed func() time.Duration // in virtual time
+	lines   await.Buffer
 }
 
 var sourcePosition = regexp.MustCompile(`\S+\.go:\d+`)
 
-func (l *timeline) add(id, format string, args ...any) {
+func (l *timeline) addLine(id, format string, args ...any) {
 	text := sourcePosition.ReplaceAllString(fmt.Sprintf(format, args...), "FILE")
-	fmt.Fprintf(&l.lines, "%s %7.3fs %s\n", id, time.Since(l.began).Seconds(), text)
+	fmt.Fprintf(&l.lines, "%s %7.3fs %s\n", id, l.elapsed().Seconds(), text)
 }
 
 // String groups the lines by event, because different events are handled concurrently.
@@ -238,7 +240,7 @@ func (l *timeline) Handle(_ context.Context, r slog.Record) error {
 		}
 	}
 	if id != "" {
-		l.add(id, "log %s %q%s", r.Level, r.Message, attrs)
+		l.addLine(id, "log %s %q%s", r.Level, r.Message, attrs)
 	}
 	return nil
 }
@@ -254,7 +256,7 @@ func (l *timeline) ExportSpans(_ context.Context, spans []sdktrace.ReadOnlySpan)
 		for _, e := range s.Events() {
 			text += " [" + e.Name + ownAttributes(e.Attributes) + "]"
 		}
-		l.add(id.AsString(), "%s", text)
+		l.addLine(id.AsString(), "%s", text)
 	}
 	return nil
 }
