@@ -15,19 +15,19 @@ import (
 
 // AttemptCounts counts the attempts of events across restarts, and knows the runs that have made
 // them.
-type AttemptCounts struct{ *database }
+type AttemptCounts struct{ run *database }
 
 const beginAttempt = `INSERT INTO seambus_attempts (grp, source, event_id, attempts, began_at, updated_at)
 VALUES ($1, $2, $3, 1, {now}, {now}) ON CONFLICT (grp, source, event_id) DO UPDATE SET updated_at = excluded.updated_at, attempts = `
 
 // Begin counts one more attempt of an event and returns the new count.
 func (s *AttemptCounts) Begin(ctx context.Context, group, source, id string) (n int, err error) {
-	if s.Name() != dialect.MySQL {
-		err = s.Row(ctx, s.db, beginAttempt+`seambus_attempts.attempts + 1 RETURNING attempts`, group, source, id).Scan(&n)
+	if s.run.Name() != dialect.MySQL {
+		err = s.run.Row(ctx, s.run.db, beginAttempt+`seambus_attempts.attempts + 1 RETURNING attempts`, group, source, id).Scan(&n)
 		return n, err
 	}
-	text := s.Statement(beginAttempt + `LAST_INSERT_ID(attempts + 1)`)
-	res, err := s.execOnce(ctx, s.db, text, group, source, id)
+	text := s.run.Statement(beginAttempt + `LAST_INSERT_ID(attempts + 1)`)
+	res, err := s.run.execOnce(ctx, s.run.db, text, group, source, id)
 	if err != nil {
 		return 0, err
 	}
@@ -51,13 +51,13 @@ func AttemptsSource(source, topic string) string {
 // first attempt under successor, the result of [AttemptsSource]. It returns the new count.
 func (s *AttemptCounts) Adopt(ctx context.Context, group, source, successor, id string) (n int, err error) {
 	var text string
-	err = s.Row(ctx, s.db, `SELECT attempts, history FROM seambus_attempts WHERE grp = $1 AND source = $2 AND event_id = $3`,
+	err = s.run.Row(ctx, s.run.db, `SELECT attempts, history FROM seambus_attempts WHERE grp = $1 AND source = $2 AND event_id = $3`,
 		group, source, id).Scan(&n, &text)
 	if errors.Is(err, sql.ErrNoRows) {
 		return 1, nil
 	}
 	if err == nil {
-		_, err = s.Exec(ctx, s.db, `UPDATE seambus_attempts SET attempts = attempts + $4, history = $5
+		_, err = s.run.Exec(ctx, s.run.db, `UPDATE seambus_attempts SET attempts = attempts + $4, history = $5
 WHERE grp = $1 AND source = $2 AND event_id = $3`, group, successor, id, n, text)
 	}
 	if err == nil {
@@ -68,7 +68,7 @@ WHERE grp = $1 AND source = $2 AND event_id = $3`, group, successor, id, n, text
 
 // GiveBack subtracts one attempt, but never goes below zero.
 func (s *AttemptCounts) GiveBack(ctx context.Context, group, source, id string) error {
-	_, err := s.Exec(ctx, s.db, `UPDATE seambus_attempts SET attempts = attempts - 1
+	_, err := s.run.Exec(ctx, s.run.db, `UPDATE seambus_attempts SET attempts = attempts - 1
 WHERE grp = $1 AND source = $2 AND event_id = $3 AND attempts > 0`, group, source, id)
 	return err
 }
@@ -84,7 +84,7 @@ type AttemptHistory struct {
 func (s *AttemptCounts) History(ctx context.Context, group, source, id string) (h AttemptHistory, err error) {
 	var text string
 	var micros int64
-	err = s.Row(ctx, s.db, `SELECT attempts, history, {micros began_at} FROM seambus_attempts WHERE grp = $1 AND source = $2 AND event_id = $3`,
+	err = s.run.Row(ctx, s.run.db, `SELECT attempts, history, {micros began_at} FROM seambus_attempts WHERE grp = $1 AND source = $2 AND event_id = $3`,
 		group, source, id).Scan(&h.Attempts, &text, &micros)
 	if errors.Is(err, sql.ErrNoRows) {
 		return h, nil
@@ -102,13 +102,13 @@ func (s *AttemptCounts) Note(ctx context.Context, group, source, id string, h []
 	if err != nil {
 		return err
 	}
-	_, err = s.Exec(ctx, s.db, `UPDATE seambus_attempts SET history = $4 WHERE grp = $1 AND source = $2 AND event_id = $3`, group, source, id, text)
+	_, err = s.run.Exec(ctx, s.run.db, `UPDATE seambus_attempts SET history = $4 WHERE grp = $1 AND source = $2 AND event_id = $3`, group, source, id, text)
 	return err
 }
 
 // Forget deletes the count and the failures of an event.
 func (s *AttemptCounts) Forget(ctx context.Context, group, source, id string) error {
-	_, err := s.Exec(ctx, s.db, `DELETE FROM seambus_attempts WHERE grp = $1 AND source = $2 AND event_id = $3`, group, source, id)
+	_, err := s.run.Exec(ctx, s.run.db, `DELETE FROM seambus_attempts WHERE grp = $1 AND source = $2 AND event_id = $3`, group, source, id)
 	return err
 }
 
@@ -119,7 +119,7 @@ func runsSource(topic string) string { return sourceFor("seambus:runs", topic) }
 
 // RenewRun stores that a run of a subscription lives for ttl more.
 func (s *AttemptCounts) RenewRun(ctx context.Context, sub Subscription, run string, ttl time.Duration) error {
-	_, err := s.Exec(ctx, s.db, `INSERT INTO seambus_attempts (grp, source, event_id, attempts, began_at, updated_at)
+	_, err := s.run.Exec(ctx, s.run.db, `INSERT INTO seambus_attempts (grp, source, event_id, attempts, began_at, updated_at)
 VALUES ($1, $2, $3, 0, {now}, {later $4}) ON CONFLICT (grp, source, event_id) DO UPDATE SET updated_at = excluded.updated_at`,
 		sub.Group, runsSource(sub.Topic), run, ttl.Microseconds())
 	return err
@@ -128,7 +128,7 @@ VALUES ($1, $2, $3, 0, {now}, {later $4}) ON CONFLICT (grp, source, event_id) DO
 // ExpiredRuns returns when each run has expired that was neither renewed nor forgotten, by this process's clock.
 func (s *AttemptCounts) ExpiredRuns(ctx context.Context, sub Subscription) (map[string]time.Time, error) {
 	expired := make(map[string]time.Time)
-	err := s.Rows(ctx, s.db, func(rows *sql.Rows) error {
+	err := s.run.Rows(ctx, s.run.db, func(rows *sql.Rows) error {
 		var run string
 		var left int64
 		err := rows.Scan(&run, &left)
