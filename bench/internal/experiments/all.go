@@ -28,6 +28,7 @@ func All() []frame.Experiment {
 		plan(distantBrokers(), 9, 120),
 		plan(distantQueue(), 2, 65),
 		plan(busyKey(), 3, 25),
+		plan(slowKey(), 3, 80),
 		plan(slowCalls(), 3, 60),
 		plan(wholePathMariaDB(), 3, 25),
 		plan(wholePathSQLite(), 5, 25),

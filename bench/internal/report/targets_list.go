@@ -72,6 +72,8 @@ func otherTargets() []target {
 	)
 	letters := func(side string) figure { return figure{experiment: "letters", side: side, metric: frame.Max} }
 	return []target{
+		{text: "p99 latency of healthy keys beside a key with 1,500 slow events, ms", most: 5000,
+			figure: figure{experiment: "slow-key", side: "beside a slow key", metric: frame.P99}},
 		{text: "A bulk of 20,000 with `Record`, relative to River's `InsertManyFast`", figure: rate("bulk", "Record").over(river), least: 0.8},
 		{text: "A bulk of `RecordAt`, relative to `Record`", figure: rate("bulk", "RecordAt").over("Record"), least: 0.8},
 		{
