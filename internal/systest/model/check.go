@@ -51,6 +51,7 @@ func Check(h *History) []Violation {
 	c.workEnds()
 	c.shutdowns()
 	c.isolations()
+	c.brokerOutages()
 	c.crashLoops()
 	c.slowKeys()
 	c.noHarm()

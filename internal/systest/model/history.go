@@ -38,6 +38,8 @@ type History struct {
 	LastRollouts []LastRollout
 	PastEvents   []PastEvent
 	Exits        []Exit
+	// BrokerOutages is empty unless the producers have a second broker.
+	BrokerOutages []BrokerOutage
 	// Unordered is true if the transport keeps no order.
 	Unordered bool
 	// Recovered is when the last fault has ended. If it is zero, no rule limits the time of the remaining work.

@@ -65,11 +65,12 @@ func TestArrangedHistoriesKeepThePromises(t *testing.T) {
 		open func(testing.TB) dialecttest.Database
 		plan *simulation.Plan
 	}{
-		"calls":      {dialecttest.SQLite, simulation.CopyAfterKeptResults()},
-		"writes":     {dialecttest.Postgres, simulation.CopyAfterKeptResults()},
-		"batches":    {dialecttest.Postgres, simulation.ArrangedBatches()},
-		"watchers":   {dialecttest.SQLite, simulation.PageWithAStaleEvent()},
-		"follow-ups": {dialecttest.SQLite, simulation.FollowUpsBeforeARestore()},
+		"calls":       {dialecttest.SQLite, simulation.CopyAfterKeptResults()},
+		"writes":      {dialecttest.Postgres, simulation.CopyAfterKeptResults()},
+		"batches":     {dialecttest.Postgres, simulation.ArrangedBatches()},
+		"two brokers": {dialecttest.SQLite, simulation.OneOfTwoBrokersFails()},
+		"watchers":    {dialecttest.SQLite, simulation.PageWithAStaleEvent()},
+		"follow-ups":  {dialecttest.SQLite, simulation.FollowUpsBeforeARestore()},
 	} {
 		t.Run(name, func(t *testing.T) {
 			h := simulation.Run(t, c.open(t), c.plan, *patience)

@@ -155,7 +155,7 @@ func (p *process) openStores(inboxOpts []inbox.Option, outboxOpts []outbox.Optio
 	w := p.world
 	open := func(db *sql.DB) (*inbox.Inbox, *outbox.Outbox) {
 		in, inboxErr := inbox.New(db, inboxOpts...)
-		box, err := outbox.New(db, p.connect(w.route), outboxOpts...)
+		box, err := outbox.New(db, p.relayTransport(), outboxOpts...)
 		if err = errors.Join(inboxErr, err); err != nil {
 			w.must(fmt.Errorf("%s: %w", p.name, err))
 		}

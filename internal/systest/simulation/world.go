@@ -70,6 +70,7 @@ type world struct {
 	brokerReturns      atomic.Int64                  // see [lateStart]
 	slowMessages       atomic.Int64                  // how many more the broker takes slowly
 	keyArrives         atomic.Int64                  // when consumers get the new key; zero before the rotation
+	exportsDown        atomic.Bool                   // see [loseSecondBroker]
 	calm               atomic.Bool                   // statements have no pauses
 	cancelled          sync.Map                      // see [world.loseLeaseInStatement]
 	broken             sync.Map                      // see [process.breakConnection]
