@@ -16,7 +16,7 @@ import (
 //
 //  1. If the relay runs out of room, and a few keys have most of it, it asks whether another key has a
 //     pending row. If so, it blocks the busy keys. Their later rows are held, and return page by page
-//     like those behind a refused row. A busy key that is alone costs no write. While the relay
+//     like those behind a rejected row. A busy key that is alone costs no write. While the relay
 //     holds the rows of a backlog, it reads those of the other keys ahead.
 //  2. If a slow topic with many keys has the room, the relay reads the rows of the other topics ahead.
 //     It holds nothing, because each held key would cost a query.
@@ -24,11 +24,11 @@ import (
 //
 // The rows without a key of one topic count as one key.
 const (
-	mostShares  = 64                     // more keys with a backlog take turns, because tiny pages would be slow
-	busyShare   = 32                     // a busy key has at least one in so many of the rows in flight
-	mostNamed   = 128                    // keys in one statement
-	slowPublish = 200 * time.Microsecond // for each row; a faster transport is about as fast as holding rows
-	searchEvery = 100 * time.Millisecond
+	maxShares       = 64                     // more keys with a backlog take turns, because tiny pages would be slow
+	busyShare       = 32                     // a busy key has at least one in so many of the rows in flight
+	maxKeysPerQuery = 128                    // keys in one statement
+	slowPublish     = 200 * time.Microsecond // for each row; a faster transport is about as fast as holding rows
+	searchEvery     = 100 * time.Millisecond
 )
 
 // backlogs is what the relay knows of the keys and the topic that have taken its room.
@@ -45,7 +45,7 @@ type backlogs struct {
 	aheadTo   int64  // like [reader.readTo], for the other topics
 
 	passed []store.Key // the keys that the next read ahead leaves out too
-	passAt time.Time   // no such read is before
+	skipAt time.Time   // no such read is before
 }
 
 // share returns the part of total that the key k gets.
@@ -54,7 +54,7 @@ func (b *backlogs) share(k laneKey, total int) int {
 	if b.byKey[k] == 0 {
 		keys++
 	}
-	return max(total/min(keys, mostShares), 1)
+	return max(total/min(keys, maxShares), 1)
 }
 
 // add counts a row in flight as part of a backlog.
@@ -74,23 +74,23 @@ func (b *backlogs) remove(it *item) {
 	}
 }
 
-// passTopic notes the slow topic, and whether to read the rows of the other topics next.
-func (b *backlogs) passTopic(topic string, read bool) {
+// skipTopic notes the slow topic, and whether to read the rows of the other topics next.
+func (b *backlogs) skipTopic(topic string, read bool) {
 	if topic != b.topic {
 		b.topic, b.aheadTo = topic, 0
 	}
 	b.readAhead, b.passed = read, nil
 }
 
-// passKeys lets the next read leave out the keys with the largest backlogs in flight. It does nothing after
+// skipKeys lets the next read leave out the keys with the largest backlogs in flight. It does nothing after
 // a search that has failed, because that read would take as long.
-func (b *backlogs) passKeys(now time.Time) {
-	if b.readAhead || now.Before(b.passAt) || b.awaited == math.MaxInt64 {
+func (b *backlogs) skipKeys(now time.Time) {
+	if b.readAhead || now.Before(b.skipAt) || b.awaited == math.MaxInt64 {
 		return
 	}
 	// After an outage thousands of keys have had held rows. Any of them may be left in the read, which then holds its rows.
 	keys := slices.SortedFunc(maps.Keys(b.byKey), func(x, y laneKey) int { return b.byKey[y] - b.byKey[x] })
-	for _, k := range keys[:min(len(keys), mostNamed)] {
+	for _, k := range keys[:min(len(keys), maxKeysPerQuery)] {
 		b.passed = append(b.passed, store.Key{Topic: k.topic, Key: k.key})
 	}
 	b.readAhead = b.passed != nil
@@ -116,7 +116,7 @@ func (b *backlogs) othersPending(
 	if except.Keys == nil {
 		return rows, readTo, err
 	}
-	b.passAt = time.Now().Add(searchEvery + lookCostShare*time.Since(began))
+	b.skipAt = time.Now().Add(searchEvery + scanCostFactor*time.Since(began))
 	return rows, b.aheadTo, err // it has not read all rows of any topic
 }
 

@@ -51,16 +51,16 @@ func (s *speed) measure(now time.Time, accepted int64) {
 	}
 }
 
-// makeRoom applies the first two rules if pending rows wait for room.
-func (b *balancer) makeRoom(ctx context.Context, now time.Time) {
+// rebalance applies the first two rules if pending rows wait for room.
+func (b *balancer) rebalance(ctx context.Context, now time.Time) {
 	backlogs, s := &b.inFlight.backlogs, &b.search
 	if !b.reader.unread {
 		b.speed = speed{}
 	} else if len(b.inFlight.holds) > 0 {
-		backlogs.passKeys(now)
+		backlogs.skipKeys(now)
 	}
 	// Many waiting rows count as full, because reading the rest would take time.
-	fillsUp := !b.reader.hasRoom() || b.inFlight.lanes.rows-backlogs.rows > max(b.cfg.InFlight/4, 2*b.cfg.Batch)
+	fillsUp := !b.reader.hasCapacity() || b.inFlight.lanes.rows-backlogs.rows > max(b.cfg.InFlight/4, 2*b.cfg.Batch)
 	if !b.reader.unread || !fillsUp || b.breaker.isOpen() {
 		s.wanted = false
 	}
@@ -80,14 +80,14 @@ func (b *balancer) makeRoom(ctx context.Context, now time.Time) {
 		other, err := b.reader.rows.LastPendingExcept(ctx, mask, c.Except)
 		took := time.Since(began)
 		return func() {
-			s.running, s.at = false, time.Now().Add(searchEvery+lookCostShare*took)
+			s.running, s.at = false, time.Now().Add(searchEvery+scanCostFactor*took)
 			if err != nil { // others may wait, and a huge backlog may cause a timeout
 				other = math.MaxInt64
 			}
 			switch {
 			case other == 0 || b.inFlight.rows[other] != nil:
 			case c.busy == nil:
-				backlogs.passTopic(c.Topic, err == nil)
+				backlogs.skipTopic(c.Topic, err == nil)
 			case b.blockBusy(b.crowd().busy):
 				backlogs.awaited = other
 				s.wanted, s.at = true, time.Now() // the next key may be busy too
@@ -112,14 +112,14 @@ func (b *balancer) crowd() (c crowd) {
 		}
 		total++
 		// If many rows only wait for their marks, the database is the limit, and more writes would not help.
-		onlyUnmarked := it.sent && (b.caps.Durable || it.acked) && len(b.inFlight.rows) > markLeast
+		onlyUnmarked := it.sent && (b.caps.Durable || it.acked) && len(b.inFlight.rows) > markBatch
 		if !onlyUnmarked && b.leases.current(it) {
 			byKey[keyOf(it.row)]++
 		}
 	}
 	least := max(total/busyShare, min(total/8, publishBatch), min(b.cfg.InFlight, 2))
 	slow := b.speed.slow
-	if !slow || len(b.inFlight.backlogs.byKey) >= mostShares { // only the largest keys are worth the writes
+	if !slow || len(b.inFlight.backlogs.byKey) >= maxShares { // only the largest keys are worth the writes
 		least = max(least, total/8)
 	}
 	byTopic, ofBusy := make(map[string]int), 0
@@ -128,7 +128,7 @@ func (b *balancer) crowd() (c crowd) {
 		if n >= least {
 			c.busy, ofBusy = append(c.busy, k), ofBusy+n
 		}
-		if 4*n >= least && n*mostNamed >= total { // a frequent key is not another key, so equal keys never block each other
+		if 4*n >= least && n*maxKeysPerQuery >= total { // a frequent key is not another key, so equal keys never block each other
 			c.Keys = append(c.Keys, store.Key{Topic: k.topic, Key: k.key})
 		}
 	}

@@ -12,8 +12,8 @@ import (
 	"github.com/seambus/seambus/transport"
 )
 
-// longestProbe limits the time between two probes of an unavailable broker or topic.
-const longestProbe = 10 * time.Second
+// maxProbeInterval limits the time between two probes of an unavailable broker or topic.
+const maxProbeInterval = 10 * time.Second
 
 // breaker is the circuit breaker of one broker. It opens when a call finds the broker unavailable. While
 // it is open, the pipeline sends single rows as probes and counts no attempts. Any answer from the broker
@@ -42,7 +42,7 @@ type outage struct {
 }
 
 func newBreaker(s *session, name string) *breaker {
-	b := &breaker{log: s.log, transport: s.transport, count: &s.count, firstDelay: min(s.cfg.FirstBackoff, longestProbe)}
+	b := &breaker{log: s.log, transport: s.transport, count: &s.count, firstDelay: min(s.cfg.InitialBackoff, maxProbeInterval)}
 	if name != "" {
 		b.log = b.log.With("transport", name)
 	}
@@ -67,7 +67,7 @@ func (b *breaker) open(topic string, probe bool, err error) {
 		b.logPause(err)
 	case probe:
 		b.probed, b.failed[topic] = true, true
-		b.delay = min(2*b.delay, longestProbe)
+		b.delay = min(2*b.delay, maxProbeInterval)
 	default:
 		return
 	}
@@ -75,7 +75,7 @@ func (b *breaker) open(topic string, probe bool, err error) {
 }
 
 func (b *breaker) logPause(err error) {
-	if db := stall.DatabaseOf(b.transport); db != nil && metFullPool(dbpool.Of(db).Connections(), err) {
+	if db := stall.DatabaseOf(b.transport); db != nil && timedOutInFullPool(dbpool.Of(db).Connections(), err) {
 		b.log.Warn("pool is full, relay paused", "error", errtext.Clean(err), "remedy", stall.FullPoolRemedy)
 		return
 	}

@@ -15,8 +15,8 @@ import (
 )
 
 const (
-	dbPause        = 100 * time.Millisecond // before the first retry of a statement, doubled each time
-	dbLongestPause = time.Second
+	dbFirstBackoff = 100 * time.Millisecond // before the first retry of a statement, doubled each time
+	dbMaxBackoff   = time.Second
 	dbLogEvery     = 10 * time.Second // while the same error lasts
 )
 
@@ -43,7 +43,7 @@ func (c *session) newDBRetry(watch *stall.Watch, failure string) dbRetry {
 func (d *dbRetry) failed(err error) (pause time.Duration) {
 	now := time.Now()
 	why := dialect.TroubleOf(err)
-	if metFullPool(d.conns, err) {
+	if timedOutInFullPool(d.conns, err) {
 		why = poolIsFull
 		err = fmt.Errorf("all %d connections of the pool are in use; if the database works, %s: %w", d.conns.Size(), stall.FullPoolRemedy, err)
 	}
@@ -61,19 +61,19 @@ func (d *dbRetry) failed(err error) (pause time.Duration) {
 		}
 		d.log.Warn(d.failure+", trying again", args...)
 	}
-	return min(dbPause<<min(d.attempts-1, 10), dbLongestPause)
+	return min(dbFirstBackoff<<min(d.attempts-1, 10), dbMaxBackoff)
 }
 
 const poolIsFull dialect.Trouble = "the pool is full"
 
-// metFullPool reports whether a call has timed out while others use all connections.
-func metFullPool(conns dbpool.Connections, err error) bool {
+// timedOutInFullPool reports whether a call has timed out while others use all connections.
+func timedOutInFullPool(conns dbpool.Connections, err error) bool {
 	return errors.Is(err, dialect.ErrNoAnswer) && conns.Full()
 }
 
-// stillAway returns the error of an outage if the latest try has failed. The relay then sends no
+// ongoingOutage returns the error of an outage if the latest try has failed. The relay then sends no
 // statement of its own.
-func (d *dbRetry) stillAway(ctx context.Context) error {
+func (d *dbRetry) ongoingOutage(ctx context.Context) error {
 	if d.attempts == 0 {
 		return nil
 	}

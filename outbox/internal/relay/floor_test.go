@@ -26,7 +26,7 @@ func newIdleRelay(t *testing.T) idleRelay {
 		t.Fatal(err)
 	}
 	r := newRunner(&session{Relay: &Relay{store: s, created: time.Now()}}, nil, nil)
-	r.scheduler.askedAt = r.created
+	r.scheduler.polledAt = r.created
 	return idleRelay{r, t, db}
 }
 

@@ -8,21 +8,21 @@ import (
 )
 
 const (
-	heldPage   = 100 // maximum number of held rows that are read at once for a key, unless it has a backlog
-	resumeMost = 20  // maximum number of keys whose held rows are read in one round of loop
+	heldPage       = 100 // maximum number of held rows that are read at once for a key, unless it has a backlog
+	maxResumedKeys = 20  // maximum number of keys whose held rows are read in one round of loop
 )
 
 // heldDueAt returns the time at which held rows may continue, or zero if none may. It returns
 // zero until pending rows have been read, because these may have to be sent first.
 func (r *reader) heldDueAt() time.Time {
-	if r.readTo == 0 || r.heldRoom() <= 0 {
+	if r.readTo == 0 || r.heldCapacity() <= 0 {
 		return time.Time{}
 	}
 	return r.inFlight.blocked.resumeAt
 }
 
-// heldRoom returns how many held rows the relay may read. They leave room for pending rows.
-func (r *reader) heldRoom() int {
+// heldCapacity returns how many held rows the relay may read. They leave room for pending rows.
+func (r *reader) heldCapacity() int {
 	free := r.cfg.InFlight - len(r.inFlight.rows)
 	if r.unread {
 		free /= 2
@@ -37,13 +37,13 @@ func (r *reader) readHeld(ctx context.Context, now time.Time) error {
 	}
 	var rows []*store.Row
 	var next time.Time
-	asked, room := 0, page{rows: r.heldRoom(), bytes: maxBytes/2 - r.inFlight.lanes.bytes}
+	asked, room := 0, page{rows: r.heldCapacity(), bytes: maxBytes/2 - r.inFlight.lanes.bytes}
 	for k, b := range r.inFlight.blocked.byKey {
 		wanted := b.wants(k, &r.inFlight.backlogs, &r.inFlight.lanes, r.cfg.InFlight)
 		if wanted == 0 || r.subscriptions.awaits(k.topic, now) {
 			continue // resumeAt is set again when this condition ends
 		}
-		if !b.due.After(now) && asked < resumeMost && len(rows) < room.rows {
+		if !b.due.After(now) && asked < maxResumedKeys && len(rows) < room.rows {
 			asked++
 			held := page{rows: min(wanted, room.rows-len(rows)), bytes: room.bytes}
 			if err := r.nextHeld(ctx, k, b, &held, now); err != nil {
@@ -90,8 +90,8 @@ func (p *page) add(row *store.Row) {
 	p.bytes -= len(row.Payload)
 }
 
-// hasNotFailed reports whether each attempt of a row has published it.
-func hasNotFailed(row *store.Row) bool { return row.Attempts <= row.Generation }
+// neverFailed reports whether each attempt of a row has published it.
+func neverFailed(row *store.Row) bool { return row.Attempts <= row.Generation }
 
 // resume puts rows into their lanes, unless an operator has changed rows. Other keys are due at next.
 func (r *reader) resume(ctx context.Context, rows []*store.Row, next time.Time) error {
@@ -146,7 +146,7 @@ func (r *reader) nextHeld(ctx context.Context, k laneKey, b *blockedKey, p *page
 	switch {
 	case err != nil:
 	case len(p.found) > 0:
-		b.backlog = hasNotFailed(p.found[0]) && !b.failed
+		b.backlog = neverFailed(p.found[0]) && !b.failed
 	case !empty:
 	case b.backlog && r.readTo < r.inFlight.backlogs.awaited:
 		b.due = now.Add(shortPause)
@@ -166,7 +166,7 @@ func (r *reader) nextHeldKeyless(ctx context.Context, k laneKey, b *blockedKey, 
 	if err != nil {
 		return err
 	}
-	hasMore := p.full() && hasNotFailed(p.found[len(p.found)-1])
+	hasMore := p.full() && neverFailed(p.found[len(p.found)-1])
 	b.backlog = hasMore || awaits || b.backlog && !atEnd && !p.full()
 	switch {
 	case hasMore, !atEnd && !p.full():
@@ -184,7 +184,7 @@ func (r *reader) nextHeldKeyless(ctx context.Context, k laneKey, b *blockedKey, 
 }
 
 // latestRetry returns a time that is later than any retry that a backoff can set.
-func (c *session) latestRetry(now time.Time) time.Time { return now.Add(2 * c.cfg.LongestBackoff) }
+func (c *session) latestRetry(now time.Time) time.Time { return now.Add(2 * c.cfg.MaxBackoff) }
 
 // retryAt returns when a held row may be sent. If that time is later than any backoff allows, the
 // clock was set back, and the row may be sent now. This does not apply to rows without an attempt:

@@ -43,7 +43,7 @@ func newInFlight() *inFlight {
 }
 
 // take adds a row that was read under the lease l. It returns nil if the row belongs to another
-// relay; this can happen with rows that other programs have written.
+// relay; this can happen with rows that external producers have written.
 func (f *inFlight) take(row *store.Row, l *lease) *item {
 	token, mine := l.tokens[store.RangeOf(row.Shard)]
 	if !mine {
@@ -82,7 +82,7 @@ func (f *inFlight) drop(it *item) {
 	delete(f.rows, it.row.Seq)
 	if it.backlog {
 		f.backlogs.remove(it)
-		f.blocked.roomFreed(keyOf(it.row))
+		f.blocked.capacityFreed(keyOf(it.row))
 	}
 }
 

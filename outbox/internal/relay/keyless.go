@@ -7,8 +7,8 @@ import (
 	store "github.com/seambus/seambus/internal/store/outboxstore"
 )
 
-// mostPassed is the number of rows that are not due after which other keys get their turn.
-const mostPassed = 10_000
+// maxSkipped is the number of rows that are not due after which other keys get their turn.
+const maxSkipped = 10_000
 
 // keylessRows reads the held rows without a key of one topic. Each one has its own due time, and no index
 // has these times. So the relay passes each row once, in the order of their numbers, and remembers two things:
@@ -45,7 +45,7 @@ func (k keylessRows) next(ctx context.Context, b *blockedKey, p *page, recheck b
 // It moves b.taken only past rows that are not in p, because p is dropped after an error.
 func (k keylessRows) later(ctx context.Context, b *blockedKey, p *page) (atEnd bool, err error) {
 	before, after := len(p.found), b.taken
-	for limit, passed := p.rows, 0; passed < mostPassed; limit *= 2 {
+	for limit, passed := p.rows, 0; passed < maxSkipped; limit *= 2 {
 		span, err := k.store.Unpublished.KeylessSpan(ctx, k.topic, after, limit, k.latest, k.ranges)
 		if err == nil && span.Due > 0 {
 			err = k.addDue(ctx, after, span.Last, p)

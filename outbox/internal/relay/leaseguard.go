@@ -18,9 +18,9 @@ type term struct {
 	ttl   time.Duration
 }
 
-// prolongMost is how often the guard prolongs the leases after one renewal. That outlasts the timeout of
+// maxProlongs is how often the guard prolongs the leases after one renewal. That outlasts the timeout of
 // one statement. A relay that fails for longer must lose its ranges.
-const prolongMost = 4
+const maxProlongs = 4
 
 // renewed tells the guard of a renewal. Only the loop calls it.
 func (g leaseGuard) renewed(t term) {
@@ -34,9 +34,9 @@ func (g leaseGuard) renewed(t term) {
 // run prolongs the leases when only a third of their time is left, and then after each further third.
 func (g leaseGuard) run(ctx context.Context, s *store.Store, owner string) {
 	var last term
-	for prolonged := prolongMost; ; {
+	for prolonged := maxProlongs; ; {
 		var due <-chan time.Time
-		if prolonged < prolongMost {
+		if prolonged < maxProlongs {
 			due = time.After(time.Until(last.until) + time.Duration(prolonged-1)*last.ttl/3)
 		}
 		select {

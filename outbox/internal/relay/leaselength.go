@@ -14,8 +14,8 @@ import (
 // only renew and take ranges from each other. So a relay whose rounds are slow takes longer leases.
 
 const (
-	mostStretch = 8 // the longest lease, in multiples of the configured TTL; it limits the wait after a crash
-	slowRemedy  = "raise the lease TTL, run fewer relays, or give the database and this process more capacity; " +
+	maxTTLFactor = 8 // the longest lease, in multiples of the configured TTL; it limits the wait after a crash
+	slowRemedy   = "raise the lease TTL, run fewer relays, or give the database and this process more capacity; " +
 		"on SQLite, a slow handler may have the write lock"
 )
 
@@ -32,7 +32,7 @@ type leaseLength struct {
 // nextTTL returns the TTL for a renewal. It at most doubles, so a single long pause changes little.
 func (l *leaseLength) nextTTL() time.Duration {
 	switch {
-	case l.slowest > l.ttl/2 && l.ttl/l.configured < mostStretch:
+	case l.slowest > l.ttl/2 && l.ttl/l.configured < maxTTLFactor:
 		return 2 * l.ttl
 	case l.slowest < l.ttl/8 && l.ttl > l.configured:
 		return l.ttl / 2
@@ -56,7 +56,7 @@ func (l *leaseLength) renewedFor(ttl time.Duration) {
 func (l *leaseLength) roundEnded(began time.Time) {
 	took := time.Since(began)
 	l.slowest = max(l.slowest, took)
-	if took < l.ttl || l.ttl/l.configured < mostStretch {
+	if took < l.ttl || l.ttl/l.configured < maxTTLFactor {
 		l.stall.Worked()
 		return
 	}

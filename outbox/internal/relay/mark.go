@@ -13,10 +13,10 @@ import (
 )
 
 // Published rows are marked in groups, because a commit costs far more than one more row in it. The
-// relay waits for markLinger, or until it has markLeast rows.
+// relay waits for markLinger, or until it has markBatch rows.
 const (
 	markLinger = 5 * time.Millisecond
-	markLeast  = 500
+	markBatch  = 500
 )
 
 // On a server, rows that come one by one share a mark too: the relay marks only every markEvery. No
@@ -34,19 +34,19 @@ type marker struct {
 
 	leases     *leases
 	inFlight   *inFlight
-	reader     *reader // reads the rows again whose mark was refused
+	reader     *reader // reads the rows again whose mark was rejected
 	sweeper    *sweeper
 	retentions *retentions
 
-	marks    []*item // published rows
-	markAt   time.Time
-	markedAt time.Time // when the latest mark began
-	marking  bool      // a goroutine is marking rows that are no longer in marks
-	markedDB dbRetry
-	failures []failure
-	failAt   time.Time // after an error, failures are not written before this time
-	failedDB dbRetry
-	acks     acks
+	marks        []*item // published rows
+	markAt       time.Time
+	markedAt     time.Time // when the latest mark began
+	marking      bool      // a goroutine is marking rows that are no longer in marks
+	markRetry    dbRetry
+	failures     []failure
+	failAt       time.Time // after an error, failures are not written before this time
+	failureRetry dbRetry
+	acks         acks
 }
 
 // failure is an attempt that did not publish a row.
@@ -88,7 +88,7 @@ func (m *marker) mark(it *item, now time.Time) {
 	if next := m.markedAt.Add(markEvery); mayWait && next.After(at) {
 		at = next
 	}
-	if len(m.marks) == 0 || m.markedDB.attempts == 0 && at.Before(m.markAt) { // after an error, markAt ends the backoff
+	if len(m.marks) == 0 || m.markRetry.attempts == 0 && at.Before(m.markAt) { // after an error, markAt ends the backoff
 		m.markAt = at
 	}
 	m.marks = append(m.marks, it)
@@ -124,7 +124,7 @@ func (m *marker) write(ctx context.Context, now time.Time, all bool) error {
 			m.mark(it, now)
 		}
 	}
-	atOnce := (all || len(m.marks) >= markLeast) && m.markedDB.attempts == 0 // after an error, wait until markAt
+	atOnce := (all || len(m.marks) >= markBatch) && m.markRetry.attempts == 0 // after an error, wait until markAt
 	if !m.marking && len(m.marks) > 0 && (atOnce || !now.Before(m.markAt)) {
 		m.markedAt = now
 		m.startMarking(ctx)
@@ -151,10 +151,10 @@ func (m *marker) write(ctx context.Context, now time.Time, all bool) error {
 }
 
 // writeBatch returns the maximum number of rows that one statement marks or holds.
-func (m *marker) writeBatch() int { return max(markLeast, m.cfg.Batch) }
+func (m *marker) writeBatch() int { return max(markBatch, m.cfg.Batch) }
 
 // writeFailures writes the failed attempts. If the database refuses one row, the others are still
-// written. The key of the refused row stays blocked, and the relay tries to write the row again
+// written. The key of the rejected row stays blocked, and the relay tries to write the row again
 // later.
 func (m *marker) writeFailures(ctx context.Context, now time.Time) {
 	var left []failure
@@ -175,10 +175,10 @@ func (m *marker) writeFailures(ctx context.Context, now time.Time) {
 	}
 	m.failures = left
 	if failed != nil {
-		m.failAt = now.Add(m.failedDB.failed(failed))
+		m.failAt = now.Add(m.failureRetry.failed(failed))
 		return
 	}
-	m.failedDB.succeeded()
+	m.failureRetry.succeeded()
 }
 
 // writeSome writes failures of rows with the same lease. The character set of the database or the
@@ -224,11 +224,11 @@ func (m *marker) marked(ctx context.Context, items []*item, n int64, err error) 
 	m.marking = false
 	if err != nil {
 		m.marks = append(items, m.marks...)
-		m.markAt = time.Now().Add(m.markedDB.failed(err))
+		m.markAt = time.Now().Add(m.markRetry.failed(err))
 		m.leases.suspectFailover(err)
 		return
 	}
-	m.markedDB.succeeded()
+	m.markRetry.succeeded()
 	for _, it := range items {
 		m.inFlight.drop(it)
 	}

@@ -40,7 +40,7 @@ func (r *reader) readOtherTopic(ctx context.Context, now time.Time) error {
 	seq := s.found
 	s.found = 0
 	switch {
-	case !r.breaker.isOpen() || !r.breaker.probed || !r.unread || r.hasRoom():
+	case !r.breaker.isOpen() || !r.breaker.probed || !r.unread || r.hasCapacity():
 	case seq != 0 && r.inFlight.rows[seq] == nil:
 		return r.readProbe(ctx, now, seq)
 	case !s.running && !now.Before(s.at):
@@ -57,7 +57,7 @@ func (r *reader) searchOtherTopic(ctx context.Context) {
 	others, some := r.cursor.topics.Without(slices.Sorted(maps.Keys(known)))
 	s := &r.otherTopic
 	s.at = time.Now().Add(otherTopicEvery)
-	if !some || len(known) > mostNamed {
+	if !some || len(known) > maxKeysPerQuery {
 		return
 	}
 	s.running, s.stale = true, false
@@ -67,7 +67,7 @@ func (r *reader) searchOtherTopic(ctx context.Context) {
 		seqs, _ := r.rows.Of(others).PendingNumbers(ctx, floor, 0, math.MaxInt64, mask, 1) // the loop reports database errors
 		took := time.Since(began)
 		return func() {
-			s.running, s.at = false, time.Now().Add(lookCostShare*took)
+			s.running, s.at = false, time.Now().Add(scanCostFactor*took)
 			if len(seqs) > 0 && !s.stale {
 				s.found = seqs[0]
 			} else {

@@ -18,7 +18,7 @@ func (r *runner) maintainLeases(ctx context.Context, now time.Time, woken bool) 
 	l, renewed, ttl := r.leases, false, r.leases.length.nextTTL()
 	if !now.Before(l.renewAt()) {
 		if !woken && !r.needsLease(now) {
-			if found, err := r.findsWork(ctx); err != nil || !found {
+			if found, err := r.pollWithoutLease(ctx); err != nil || !found {
 				return false, err
 			}
 			for _, p := range r.pipelines {
@@ -30,7 +30,7 @@ func (r *runner) maintainLeases(ctx context.Context, now time.Time, woken bool) 
 		}
 		renewed = true
 	}
-	changes, err := l.askForChanges(ctx, now)
+	changes, err := l.pollChanges(ctx, now)
 	if err != nil {
 		return false, err
 	}
@@ -52,7 +52,7 @@ func (r *runner) maintainLeases(ctx context.Context, now time.Time, woken bool) 
 			return false, err
 		}
 		l.tokens, l.changes = tokens, changes
-		r.owned.Store(int64(l.mask())) // before the next read, which finds the rows of earlier hints
+		r.owned.Store(int64(l.mask())) // before the next read, which finds the rows of earlier notifications
 		r.sweeper.newRows = true       // an operator or another relay may have finished rows
 	}
 	if renewed {
@@ -81,8 +81,8 @@ func (r *runner) renew(ctx context.Context, now time.Time, ttl time.Duration) er
 	return nil
 }
 
-// findsWork is the poll of a relay without leases. A discard makes no row pending, but it releases a key.
-func (r *runner) findsWork(ctx context.Context) (bool, error) {
+// pollWithoutLease is the poll of a relay without leases. A discard makes no row pending, but it releases a key.
+func (r *runner) pollWithoutLease(ctx context.Context) (bool, error) {
 	for _, p := range r.pipelines {
 		if found, err := p.reader.anyPending(ctx); err != nil || found {
 			return found, err
@@ -136,7 +136,7 @@ func (r *runner) reloadBlockedKeys(ctx context.Context, now time.Time, tokens ma
 	}
 	r.floor.drop() // a failed row may have been made pending by hand, and later rows of its key must not pass it
 	for _, p := range r.pipelines {
-		p.reader.forgetUnsent()
+		p.reader.dropUnsent()
 		p.inFlight.outdate(tokens)
 		own := slices.DeleteFunc(slices.Clone(found), func(k store.BlockedKey) bool { return !p.topics.Matches(k.Topic) })
 		p.inFlight.blocked.learn(own, now, r.latestRetry(now))
@@ -144,13 +144,13 @@ func (r *runner) reloadBlockedKeys(ctx context.Context, now time.Time, tokens ma
 	return nil
 }
 
-// leave gives up all leases, and forgets the rows that are not sent.
+// leave releases all leases, and forgets the rows that are not sent.
 func (r *runner) leave(ctx context.Context) error {
 	if err := r.leases.leave(ctx); err != nil {
 		return err
 	}
 	for _, p := range r.pipelines {
-		p.reader.forgetUnsent()
+		p.reader.dropUnsent()
 	}
 	return nil
 }

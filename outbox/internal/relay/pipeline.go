@@ -80,9 +80,9 @@ func (r *runner) newPipeline(to destination, publisher message.Publisher) *pipel
 	p.balancer = &balancer{session: s, leases: r.leases, inFlight: p.inFlight, reader: p.reader, breaker: p.breaker}
 	p.marker = &marker{
 		session: s, leases: r.leases, inFlight: p.inFlight, reader: p.reader, sweeper: r.sweeper, retentions: r.leases.retentions,
-		markedDB: s.newDBRetry(&s.stalls.marks, "outbox rows could not be marked"),
-		failedDB: s.newDBRetry(&s.stalls.failures, "failed outbox rows could not be written"),
-		acks:     acks{arrived: r.acked},
+		markRetry:    s.newDBRetry(&s.stalls.marks, "outbox rows could not be marked"),
+		failureRetry: s.newDBRetry(&s.stalls.failures, "failed outbox rows could not be written"),
+		acks:         acks{arrived: r.acked},
 	}
 	p.sender = &sender{
 		session: s, leases: r.leases, inFlight: p.inFlight, breaker: p.breaker, marker: p.marker,
@@ -94,15 +94,15 @@ func (r *runner) newPipeline(to destination, publisher message.Publisher) *pipel
 
 // expectRows makes the pipeline look for pending rows, because some may have been committed.
 func (p *pipeline) expectRows() {
-	p.reader.unread, p.reader.cursor.lookBehind, p.balancer.search.wanted = true, true, true
+	p.reader.unread, p.reader.cursor.scanBehind, p.balancer.search.wanted = true, true, true
 }
 
 // canRead reports whether there may be pending rows, and there is room for them.
-func (p *pipeline) canRead() bool { return p.reader.unread && p.reader.hasRoom() }
+func (p *pipeline) canRead() bool { return p.reader.unread && p.reader.hasCapacity() }
 
 // hasBacklog reports whether pending rows accumulate in the table.
 func (p *pipeline) hasBacklog() bool {
-	return p.reader.unread && (p.reader.more || !p.reader.hasRoom())
+	return p.reader.unread && (p.reader.more || !p.reader.hasCapacity())
 }
 
 // busy reports whether the pipeline has rows to read or to publish.
@@ -128,8 +128,8 @@ func (p *pipeline) read(ctx context.Context, now time.Time, publish func(context
 	if err := p.reader.readOtherTopic(ctx, now); err != nil {
 		return false, err
 	}
-	p.reader.lookBehind(ctx, now)
-	p.balancer.makeRoom(ctx, now)
+	p.reader.scanBehind(ctx, now)
+	p.balancer.rebalance(ctx, now)
 	return found, nil
 }
 

@@ -69,8 +69,8 @@ func (p *poller) longestPoll(alone bool) time.Duration {
 	}
 }
 
-// hinted receives a hint, on the goroutine of the listener.
-func (p *poller) hinted(h hint.Hint) {
+// onNotification receives a notification, on the goroutine of the listener.
+func (p *poller) onNotification(h hint.Hint) {
 	switch {
 	case h.Parts == hint.Anything: // from an operator, or a relay that has released ranges
 		p.Changed()
@@ -105,9 +105,9 @@ func (r *runner) pollIdle(ctx context.Context, now time.Time) (nothingPending bo
 	// A short interval of the user must not turn polls into reads without the floor.
 	ownPoll := f.seq > 0 && r.cfg.Poll > 0 && !now.Before(r.poller.at)
 	switch {
-	case !r.store.Shared(), r.pipelines.any((*pipeline).busy), r.pipelines.any((*pipeline).hasRows), now.Sub(r.leases.askedAt) < changesEvery && !ownPoll:
+	case !r.store.Shared(), r.pipelines.any((*pipeline).busy), r.pipelines.any((*pipeline).hasRows), now.Sub(r.leases.polledAt) < changesEvery && !ownPoll:
 		return false, nil
-	case s.askedAt.IsZero(), s.running, s.retry.attempts > 0: // the user may have no right to that table
+	case s.polledAt.IsZero(), s.running, s.retry.attempts > 0: // the user may have no privileges on that table
 		return false, nil
 	}
 	f.keep(ctx, now)
@@ -133,10 +133,10 @@ func (r *runner) pollIdle(ctx context.Context, now time.Time) (nothingPending bo
 	}
 	r.pace.answered(took)
 	if g.Changes == r.leases.changes {
-		r.leases.askedAt = now
+		r.leases.polledAt = now
 	}
 	if g.Due.IsZero() || g.Due.After(now) && now.Before(s.sweepAt) {
-		s.askedAt = now
+		s.polledAt = now
 		s.due = g.Due
 	}
 	return !g.Pending, nil

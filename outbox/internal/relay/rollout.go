@@ -13,7 +13,7 @@ import (
 // replacedPause is long, because each comparison of the brokers reads many rows. Only a deployment ends the wait.
 const replacedPause = 30 * time.Second
 
-// rollout is the wait of a relay for a step of a change of broker.
+// rollout is the wait of a relay for a step of a broker migration.
 type rollout struct {
 	log     *slog.Logger
 	failing *sync.Map // of the [Relay]
@@ -22,7 +22,7 @@ type rollout struct {
 }
 
 // awaits reports whether the result of a round only says that relays with the files of another step
-// of a change of broker still run. That is not a failure, however long it lasts: a canary runs for hours.
+// of a broker migration still run. That is not a failure, however long it lasts: a canary runs for hours.
 // A relay whose transport was replaced waits too, and reports its topics as failing.
 func (w *rollout) awaits(err error) (pause time.Duration, waits bool) {
 	other, refused := errors.AsType[*store.OtherBrokerError](err)
@@ -41,7 +41,7 @@ func (w *rollout) awaits(err error) (pause time.Duration, waits bool) {
 		if w.pause == 0 {
 			w.log.Info("relay waits for the end of a rollout, other relays publish", "running", other.Running, "own", other.Own)
 		}
-		w.pause = min(max(2*w.pause, dbPause), dbLongestPause)
+		w.pause = min(max(2*w.pause, dbFirstBackoff), dbMaxBackoff)
 		return w.pause, true
 	case err == nil && w.pause != 0:
 		w.log.Info("relay no longer waits for a rollout")

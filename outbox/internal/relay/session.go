@@ -55,7 +55,7 @@ func (c *session) die(err error) {
 	c.kill()
 }
 
-// sleep waits for d. It returns an error if ctx has ended.
+// sleep waits for d. It returns an error if ctx is canceled.
 func sleep(ctx context.Context, d time.Duration) error {
 	select {
 	case <-time.After(d):

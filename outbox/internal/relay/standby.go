@@ -28,7 +28,7 @@ func (r *runner) standbyRound(ctx context.Context, now time.Time) (next time.Tim
 	next = r.leases.renewAt()
 	// A relay that releases ranges sends a notification, but a custom listener cannot pass on its content.
 	if !r.cfg.Hints.Listening() || r.cfg.Listener.Func != nil {
-		next = earliest(next, r.leases.askedAt.Add(max(r.cfg.Poll, changesEvery)))
+		next = earliest(next, r.leases.polledAt.Add(max(r.cfg.Poll, changesEvery)))
 	}
 	return next, nil
 }

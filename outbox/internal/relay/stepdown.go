@@ -5,8 +5,8 @@ import (
 	"time"
 )
 
-// longestStepDown limits how long a relay that has lost a broker leaves its keys to other relays.
-const longestStepDown = 5 * time.Minute
+// maxStepDown limits how long a relay that has lost a broker leaves its keys to other relays.
+const maxStepDown = 5 * time.Minute
 
 // stepDown is the exponential backoff of a relay that has handed over its keys because it has lost a broker.
 type stepDown struct {
@@ -62,7 +62,7 @@ func (r *runner) stepDownIfDue(ctx context.Context, now time.Time) (until time.T
 	for _, p := range r.pipelines {
 		p.breaker.probed = false
 	}
-	d.delay = min(max(2*d.delay, ttl), longestStepDown)
+	d.delay = min(max(2*d.delay, ttl), maxStepDown)
 	d.until, d.recountAt = now.Add(jitter(d.delay)), now.Add(jitter(ttl/2))
 	r.log.Warn("broker unavailable, keys left to other relays", "until", d.until)
 	return d.recountAt, nil

@@ -10,12 +10,12 @@ import (
 	"github.com/seambus/seambus/transport"
 )
 
-// A topic may refuse all rows, for example because a right is missing. Each refusal may take seconds,
+// A topic may refuse all rows, for example because a privilege is missing. Each refusal may take seconds,
 // so its rows could occupy all workers and all room in memory. Therefore such a topic gets a bulkhead
 // of one call at a time. Rows that are due during this call fail with the topic's latest error, and
 // wait in the database like any row that has failed.
 const (
-	refusingAfter = publishBatch // consecutive refused rows; fewer may have failed for reasons of their own
+	refusingAfter = publishBatch // consecutive rejected rows; fewer may have failed for reasons of their own
 	refusingFor   = time.Minute  // an older error says nothing about the topic
 )
 
@@ -87,11 +87,11 @@ type topicFailure struct {
 }
 
 // Failing returns an error for statements that have failed or been too slow for a long time, and one
-// for each topic whose latest row was refused a short time ago.
+// for each topic whose latest row was rejected a short time ago.
 func (r *Relay) Failing() error {
 	failing := make(map[string]error)
 	for topic, value := range r.failing.Range {
-		if f, _ := value.(topicFailure); time.Since(f.at) < 2*r.cfg.LongestBackoff {
+		if f, _ := value.(topicFailure); time.Since(f.at) < 2*r.cfg.MaxBackoff {
 			failing[topic.(string)] = f.err
 		}
 	}

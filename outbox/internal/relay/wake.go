@@ -10,7 +10,7 @@ import (
 	store "github.com/seambus/seambus/internal/store/outboxstore"
 )
 
-// A commit wakes the relays that have the ranges of its rows: this one directly, and others by a hint. If
+// A commit wakes the relays that have the ranges of its rows: this one directly, and others by a notification. If
 // a range has just moved, its new owner reads anyway. Polls find what is left.
 
 // RangesOf returns the ranges of rows.
@@ -80,7 +80,7 @@ func (r *Relay) CommittedIn(ranges store.Mask) {
 	r.cfg.Hints.SendWithin(r.commits.delay(time.Now()), hint.Hint{Parts: others})
 }
 
-// mayOwn reports whether rows of these ranges may be for this relay. A relay without hints always looks:
+// mayOwn reports whether rows of these ranges may be for this relay. A relay without notifications always looks:
 // on SQLite its leases expire while it is idle.
 func (r *Relay) mayOwn(ranges store.Mask) bool {
 	return r.cfg.Hints == nil || ranges&store.Mask(r.owned.Load()) != 0
@@ -88,7 +88,7 @@ func (r *Relay) mayOwn(ranges store.Mask) bool {
 
 // Changed wakes this relay, and makes it ask for [store.Changes].
 func (r *Relay) Changed() {
-	r.askNow.Store(true)
+	r.changesDue.Store(true)
 	r.Wake()
 }
 
@@ -112,11 +112,11 @@ type commits struct {
 	began    time.Time
 	calls    int        // of Committed since began
 	older    store.Mask // of the transactions that were expected before began
-	pace     pace       // of the hints
+	pace     pace       // of the notifications
 }
 
-// isKey reports whether a map takes tx. It may have any type of the program.
-func isKey(tx any) bool { return reflect.ValueOf(tx).Comparable() }
+// isComparable reports whether a map takes tx. It may have any type of the program.
+func isComparable(tx any) bool { return reflect.ValueOf(tx).Comparable() }
 
 func (c *commits) begin(tx any) {
 	c.mu.Lock()
@@ -124,13 +124,13 @@ func (c *commits) begin(tx any) {
 	if c.open == nil {
 		c.open = make(map[any]store.Mask)
 	}
-	if isKey(tx) {
+	if isComparable(tx) {
 		c.open[tx] = 0
 	}
 }
 
 func (c *commits) write(tx any, ranges store.Mask) bool {
-	if !isKey(tx) {
+	if !isComparable(tx) {
 		return false
 	}
 	c.mu.Lock()
@@ -143,7 +143,7 @@ func (c *commits) write(tx any, ranges store.Mask) bool {
 }
 
 func (c *commits) expect(now time.Time, tx any, ranges store.Mask) {
-	if !isKey(tx) {
+	if !isComparable(tx) {
 		tx = new(int)
 	}
 	c.mu.Lock()
@@ -168,7 +168,7 @@ func (c *commits) allExpected() store.Mask {
 
 // end forgets tx, and returns its ranges.
 func (c *commits) end(tx any) store.Mask {
-	if !isKey(tx) {
+	if !isComparable(tx) {
 		return 0
 	}
 	c.mu.Lock()
@@ -202,19 +202,19 @@ func (c *commits) reported(now time.Time) (ranges store.Mask, last bool) {
 }
 
 const (
-	// hintPause is the longest delay of a hint, at more than 200 commits a second for other relays.
-	hintPause = 50 * time.Millisecond
+	// maxNotifyDelay is the longest delay of a notification, at more than 200 commits per second for other relays.
+	maxNotifyDelay = 50 * time.Millisecond
 	// polling is a part beyond the ranges. It says that the sender has all ranges, and needs no
 	// notifications for quietFor.
 	polling  = hint.Parts(2) << store.Ranges
 	quietFor = 300 * time.Millisecond
 )
 
-// delay counts a commit for other relays, and returns how long its hint may wait.
+// delay counts a commit for other relays, and returns how long its notification may wait.
 func (c *commits) delay(now time.Time) time.Duration {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return c.pace.within(hintPause, now, 1, store.Ranges).Sub(now)
+	return c.pace.within(maxNotifyDelay, now, 1, store.Ranges).Sub(now)
 }
 
 // announceRelease wakes the other relays, so that they take the ranges that this one has released.

@@ -21,8 +21,8 @@ func TestHintWakesOnlyTheOwnerOfItsRanges(t *testing.T) {
 		0b100: {}, polling: {}, 0b110: {wakes: true}, hint.AllParts: {wakes: true}, hint.Anything: {wakes: true, asks: true},
 	} {
 		r := owner()
-		r.hinted(hint.Hint{Parts: parts})
-		if wakes, asks := len(r.wake) == 1, r.askNow.Load(); wakes != want.wakes || asks != want.asks {
+		r.onNotification(hint.Hint{Parts: parts})
+		if wakes, asks := len(r.wake) == 1, r.changesDue.Load(); wakes != want.wakes || asks != want.asks {
 			t.Errorf("parts %b: wakes %v and asks for changes %v, want %+v", parts, wakes, asks, want)
 		}
 	}
