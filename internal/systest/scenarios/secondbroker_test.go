@@ -10,24 +10,23 @@ import (
 	"github.com/seambus/seambus/config"
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/inbox/pgxinbox"
+	"github.com/seambus/seambus/internal/testkit/testlevel"
+	"github.com/seambus/seambus/transport/nats"
 	"github.com/seambus/seambus/transport/sqllog"
 )
 
 func TestOutageOfOneBrokerDoesNotStopAnother(t *testing.T) {
 	exports, notices := event.NewTopic("exports", parcelSent{}), event.NewTopic("notices", parcelSent{})
-	var drivers []config.Option
-	if os.Getenv(brokerVariable) != "sql" {
-		drivers = append(drivers, config.WithDrivers(sqllog.Driver))
-	}
+	partner := map[bool]config.Option{true: config.WithDrivers(nats.Driver), false: config.WithDrivers(sqllog.Driver)}
 	scenario{
 		title: "One of two brokers is unreachable, and its backlog exceeds `in_flight`: events on the other broker are still handled, and the backlog follows when the broker is back.",
 		yaml: `
 outboxes: {default: {database: main, in_flight: 20, workers: 2}}
-transports: {local: {sql: {database: main}}}
-topics: {notices: {transport: local}}
-subscriptions: {exports/tracking: {}}`,
+transports: {healthy: {sql: {database: main}}}
+topics: {notices: {transport: healthy}}
+subscriptions: {exports/tracking: {}, notices/tracking: {}}`,
 		slow:    []string{"SQS", "SNS"}, // SQS may give messages to a receive call whose connection has ended
-		options: drivers,
+		options: []config.Option{partner[os.Getenv(brokerVariable) == "sql"]},
 		service: func(s *service) error {
 			for _, topic := range []*event.Topic{exports, notices} {
 				bus.Handle(s.Bus(), topic, "tracking", func(ctx context.Context, e parcelSent) error {
@@ -42,6 +41,10 @@ subscriptions: {exports/tracking: {}}`,
 		},
 		test: func(t *testing.T, w *world) {
 			const backlog, others = 60, 5
+			if w.broker == "sql" { // a file can have only one such transport
+				servers := []string{testlevel.Server(t, "SEAMBUS_NATS_SERVERS")}
+				w.file["transports"] = settings{"healthy": settings{"nats": settings{"servers": servers, "prefix": w.prefix}}}
+			}
 			w.create()
 			w.exec(`CREATE TABLE tracked (topic text, parcel text)`)
 			tracked := func(topic *event.Topic) int {
