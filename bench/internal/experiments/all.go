@@ -17,7 +17,7 @@ func All() []frame.Experiment {
 	}
 	return []frame.Experiment{
 		plan(ordinaryGrowth(), 3, 200), // first, because it would count the server's cleanup after other experiments
-		plan(wholePath(), 9, 270),
+		plan(wholePath(), 9, 275),
 		plan(ordinaryNeighbours(), 3, 50),
 		plan(wholePathFar(), 5, 90),
 		plan(producerAlone(), 5, 35),
@@ -33,18 +33,19 @@ func All() []frame.Experiment {
 		plan(wholePathMariaDB(), 3, 25),
 		plan(wholePathSQLite(), 5, 25),
 		plan(bulks(), 5, 35),
-		plan(tenReplicas(), 2, 40),
+		plan(tenReplicas(), 5, 100),
 		plan(roundTrips(), 1, 1),
 		plan(watchLatency(), 3, 25),
 		plan(backlogSaga(), 5, 50),
 		plan(operatorCommands(), 9, 25),
-		plan(recoveryRedrive(), 3, 40),
+		plan(recoveryRedrive(), 5, 65),
 		plan(recoveryBackfill(), 5, 25),
 		plan(recoveryIDs(), 1, 40),
 		plan(backlogMemory(), 1, 100),
 		plan(largeBacklog(), 3, 120),
-		plan(largePath(), 3, 25),
+		plan(largePath(), 5, 100),
 		plan(bareClients(), 3, 25),
+		plan(idleRoundTrips(), 5, 200),
 		plan(manyLetters(), 1, 35),
 		plan(ordinaryIdle(), 1, 195), // after all rates, because the server writes its large table for a long time
 		plan(watchIdle(), 1, 18),

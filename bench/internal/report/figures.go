@@ -115,6 +115,9 @@ var figures = withDistance(withReplicas(withRiver(map[string]figure{
 	"large.text/river":     rate("large-path", "seambus, compressible").over("river, compressible"),
 	"large.text/river lz4": rate("large-path", "seambus, compressible").over("river with lz4, compressible"),
 
+	"idle.trips":       {experiment: "idle-trips", side: ours, metric: "round trips/s"},
+	"idle.trips.river": {experiment: "idle-trips", side: river, metric: "round trips/s"},
+
 	"watch.watcher/handler": {experiment: "watch-latency", side: "watcher", by: "handler", metric: frame.P50},
 	"watch.added":           {experiment: "watch-idle", side: ours, metric: "added round trips/s"},
 })))

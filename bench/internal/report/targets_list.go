@@ -21,6 +21,8 @@ func ordinaryTargets() []target {
 		{text: "Rate of a handler of 20 ms beside 7 idle subscriptions, relative to its rate alone", figure: figures["beside 7"], least: 0.85},
 		{text: "The same beside 99", figure: figures["beside 99"], least: 0.85},
 		{text: "Connections of 3 idle replicas with 20 subscriptions, mean of a minute", figure: figures["idle.connections"], most: 15},
+		{text: "Their round trips per second", figure: figures["idle.trips"], most: 20},
+		{text: "The same for River", figure: figures["idle.trips.river"]},
 		{text: "Blocks that they read with a day's events in the log, relative to an empty log", figure: figures["idle.blocks"], most: 1.5},
 	}
 }

@@ -14,11 +14,15 @@ type Link struct {
 	Delay time.Duration
 	trips atomic.Int64
 	slept atomic.Int64
+	bytes atomic.Int64
 	ports sync.Map // the local port of each connection
 }
 
 // Trips returns the number of round trips on all connections.
 func (l *Link) Trips() int64 { return l.trips.Load() }
+
+// Received returns the number of bytes that the server has sent.
+func (l *Link) Received() int64 { return l.bytes.Load() }
 
 // Slept returns the sum of all delays. A sleep lasts longer than Delay, above all if the processors are busy.
 func (l *Link) Slept() time.Duration { return time.Duration(l.slept.Load()) }
@@ -63,6 +67,7 @@ func (c *linked) Read(p []byte) (int, error) {
 	n, err := c.Conn.Read(p)
 	if n > 0 {
 		c.asked.Store(false)
+		c.link.bytes.Add(int64(n))
 	}
 	return n, err
 }
