@@ -36,6 +36,7 @@ func All() []frame.Experiment {
 		plan(tenReplicas(), 5, 100),
 		plan(roundTrips(), 1, 1),
 		plan(watchLatency(), 3, 25),
+		plan(requestReply(), 3, 90),
 		plan(backlogSaga(), 5, 50),
 		plan(operatorCommands(), 9, 25),
 		plan(recoveryRedrive(), 5, 65),
