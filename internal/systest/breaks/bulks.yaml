@@ -19,13 +19,6 @@
   package: outbox
   test: TestBulkOnPostgresWritesTheSameRowsWithFourteenArgumentsAtMost
 
-- promise: Many relays keep their short pauses at 300 events a second.
-  file: outbox/internal/relay/pace.go
-  old: 'crowdedEventTime = 2 *'
-  new: 'crowdedEventTime = 4 *'
-  package: outbox/internal/relay
-  test: TestManyRelaysReadAndHintLessOftenAbove500EventsASecond
-
 - promise: On SQLite a statement keeps its connection until it has its result.
   file: internal/db/dbpool/runner.go
   old: 'alone && !r.Shared()'

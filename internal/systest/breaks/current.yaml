@@ -20,9 +20,9 @@
   test: TestIdleRelayBeginsTheWorkOfAnotherProcessWithinTwoSecondsAndStaysCheap
 
 - promise: An idle relay on SQLite notices that another process has discarded a row.
-  file: outbox/internal/relay/handover.go
-  old: 'r.findsWork(ctx)'
-  new: 'r.reader.anyPending(ctx)'
+  file: outbox/internal/relay/ownership.go
+  old: 'r.pollWithoutLease(ctx)'
+  new: 'r.pipelines[0].reader.anyPending(ctx)'
   package: outbox
   test: TestIdleRelayBeginsTheWorkOfAnotherProcessWithinTwoSecondsAndStaysCheap
 

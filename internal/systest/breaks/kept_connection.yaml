@@ -104,8 +104,8 @@
 
 - promise: A relay keeps its leases while one connection is silent.
   file: outbox/internal/relay/leaseguard.go
-  old: "prolongMost = 4"
-  new: "prolongMost = 0"
+  old: "maxProlongs = 4"
+  new: "maxProlongs = 0"
   package: outbox
   test: TestRelayKeepsItsLeasesWhileOneConnectionIsSilent/postgres
   level: all

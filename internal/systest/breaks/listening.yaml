@@ -80,7 +80,7 @@
   level: all
 
 - promise: Released ranges of the outbox are taken at the next poll.
-  file: outbox/internal/relay/handover.go
+  file: outbox/internal/relay/ownership.go
   old: if changes.Released != 0 && changes.Released != l.changes.Released {
   new: if changes.Released < 0 {
   package: outbox

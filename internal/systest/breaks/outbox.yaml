@@ -48,9 +48,9 @@
   test: TestIdleRelayPollsOftenOnceItIsNotAlone
 
 - promise: A key with a backlog does not stop the other keys of its outbox.
-  file: outbox/internal/relay/run.go
-  old: r.balancer.makeRoom(ctx, now)
-  new: r.balancer.search.wanted = false
+  file: outbox/internal/relay/pipeline.go
+  old: p.balancer.rebalance(ctx, now)
+  new: p.balancer.search.wanted = false
   package: outbox
   test: TestOtherKeysPassABacklog
 
