@@ -18,14 +18,8 @@ const dueWithin = time.Millisecond
 // run takes one step for a key, and puts the key back into the line if it has more to do.
 func (r *replay) run(k *key, head *inboxstore.Head) {
 	read := time.Now()
-	select {
-	case r.slots <- struct{}{}:
-	case <-r.taking.Done():
-		k.late = true
-	case <-time.After(r.set.Lease / 10): // the handlers have become slow, and only a step renews the lease
-		k.late = true
-	}
-	if k.late {
+	release := r.acquire(head)
+	if k.late = release == nil; k.late {
 		r.line.stepped(time.Hour)
 		r.advance(-1, k)
 		return
@@ -34,7 +28,7 @@ func (r *replay) run(k *key, head *inboxstore.Head) {
 	began := time.Now()
 	head.Read = head.Read.Add(began.Sub(read))
 	more, err := r.step(k.Lease, head, k.renew.C)
-	<-r.slots
+	release()
 	if r.line.stepped(time.Since(began)) {
 		signal(r.wake)
 	}
@@ -44,6 +38,27 @@ func (r *replay) run(k *key, head *inboxstore.Head) {
 	}
 	r.steps.Worked()
 	r.advance(0, k)
+}
+
+// acquire waits for a slot and, for a large event, for the memory of its payload. It returns nil on
+// shutdown, or if the handlers have become slow, because only a step renews the lease.
+func (r *replay) acquire(head *inboxstore.Head) (release func()) {
+	ctx, cancel := context.WithTimeout(r.taking, r.set.Lease/10)
+	defer cancel()
+	releasePayload := func() {}
+	if r.payloads != nil && head.Partial {
+		if r.payloads.Acquire(ctx, head.Size) != nil {
+			return nil
+		}
+		releasePayload = func() { r.payloads.Release(head.Size) }
+	}
+	select {
+	case r.slots <- struct{}{}:
+		return func() { <-r.slots; releasePayload() }
+	case <-ctx.Done():
+		releasePayload()
+		return nil
+	}
 }
 
 // leave ends the replay of keys in this process. After an error it gives their leases back.

@@ -14,7 +14,8 @@ type Erasure struct {
 	// Complete and Doubts are those of the report.
 	Complete bool
 	Doubts   []string
-	// AwaitsRelay is true if the only doubt is that a relay may still write an erased event to the transport sql.
+	// AwaitsRelay is true if the only doubt is that a relay may still write an erased event to the transport sql, or
+	// to the payload store.
 	AwaitsRelay bool
 	// Erased and Kept are the ids in the report. Groups are those that it vouches for.
 	Erased, Kept, Groups []string

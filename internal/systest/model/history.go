@@ -68,6 +68,8 @@ type History struct {
 	Watching Watching
 	// Errors are errors of calls that had no reason to fail.
 	Errors []string
+	// Uploads counts the payloads that were uploaded to the payload store.
+	Uploads int
 	// Plaintext has the places in which content of encrypted events was found.
 	Plaintext []string
 	// Slack is how long a shutdown may last while no handler runs.

@@ -154,6 +154,9 @@ func (w *world) limitDelays(caps transport.Capabilities) transport.Capabilities 
 	if w.plan.has("long-delays") {
 		caps.MaxDelay, caps.LongDelay = longestDelay, 0
 	}
+	if w.plan.has("large-payloads") {
+		caps.Limits.MessageBytes = messageLimit
+	}
 	return caps
 }
 

@@ -10,7 +10,7 @@ import (
 )
 
 // costly has the features that rule out others, so that their plan is drawn again.
-const costly = "unordered,filter,dead-letter-topic,crowds,rollouts,shared-ids"
+const costly = "unordered,filter,dead-letter-topic,crowds,rollouts,shared-ids,large-payloads"
 
 func TestManyEventsWithOneFateCostFewCallsAndLittleTime(t *testing.T) {
 	t.Parallel()

@@ -98,7 +98,7 @@ func ChangeOfBrokerWithoutRecords(feature string) *Plan {
 
 // noteRecovery notes when the last fault ends. On a server it then notes pulses, until stop is called.
 func (w *world) noteRecovery() (stop func()) {
-	at := max(w.now(), model.Time(w.keyArrives.Load()), model.Time(w.brokerReturns.Load()))
+	at := max(w.now(), model.Time(w.keyArrives.Load()), model.Time(w.brokerReturns.Load()), model.Time(w.bucket.noDownloads.Load()))
 	if d := w.down.Load(); d != nil {
 		at = max(at, d.until)
 	}

@@ -22,6 +22,9 @@ type body struct {
 	// SharedID replaces ID on the wire; see sharedids.go.
 	SharedID string `json:",omitempty"`
 
+	// Padding makes the event too large for the broker; see payloads.go.
+	Padding string `json:",omitempty"`
+
 	// original is lost in encoding, so that Validate fails only for consumers.
 	original bool
 	// named is not nil if the outbox must treat ID as generated; see EventID.
@@ -110,6 +113,7 @@ type scripted interface {
 }
 
 func (p *Plan) event(kind int, b body) event.Event {
+	b = p.pad(b)
 	b.original = true
 	if p.has("encryption") && b.Script.Failure == invalid { // decryptBody knows no schema versions
 		b.Script.Times = 1

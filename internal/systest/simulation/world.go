@@ -58,6 +58,7 @@ type world struct {
 	closeDB               func() error
 	pauses                *pauses
 	broker, second        *broker
+	bucket                *bucket
 	topics                map[string]*event.Topic
 	inbox                 *inbox.Inbox // belongs to no process, like that of the command seambus
 	operator              *outbox.Operator
@@ -93,7 +94,7 @@ type world struct {
 func newWorld(tb testing.TB, d dialecttest.Database, plan *Plan) *world {
 	tb.Helper()
 	w := &world{tb: tb, plan: plan, ctx: await.RarePolls(tb.Context()), virtual: d.Name == dialect.SQLite, topics: map[string]*event.Topic{}}
-	w.dialect = d.Name
+	w.dialect, w.bucket = d.Name, &bucket{world: w}
 	w.pauses = newPauses(plan.pauses)
 	w.desk, w.over = make(chan struct{}, 1), make(chan struct{})
 	w.erasedFollowUps = map[string]int{}
@@ -258,6 +259,7 @@ func (w *world) close() {
 		n.close()
 	}
 	w.wires.Wait()
+	w.bucket.forget()
 	w.must(w.broker.close())
 	w.must(w.second.close())
 	w.must(w.plain.Close())

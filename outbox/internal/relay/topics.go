@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/seambus/seambus/internal/claimcheck"
 	"github.com/seambus/seambus/transport"
 )
 
@@ -48,7 +49,7 @@ func (t topicCalls) end(topic string, batch []*item, now time.Time) {
 			s.refused = 0
 			break
 		}
-		if !errors.Is(it.err, transport.ErrSkipped) && !isPermanent(it.err) {
+		if !errors.Is(it.err, transport.ErrSkipped) && !isPermanent(it.err) && !claimcheck.IsOutage(it.err) { // the topic's small events must continue
 			s.refused, s.latest = s.refused+1, topicFailure{it.err, now}
 		}
 	}
@@ -95,7 +96,7 @@ func (r *Relay) Failing() error {
 			failing[topic.(string)] = f.err
 		}
 	}
-	errs := []error{r.stalls.err()}
+	errs := []error{r.stalls.err(), r.cfg.Payloads.Err()}
 	for _, topic := range slices.Sorted(maps.Keys(failing)) {
 		errs = append(errs, fmt.Errorf("events of topic %q are not published: %w", topic, failing[topic]))
 	}
