@@ -41,6 +41,7 @@ func Check(h *History) []Violation {
 	c.schedules()
 	c.recurring()
 	c.followUps()
+	c.hooks()
 	c.steps()
 	c.watchers()
 	c.comparisons()

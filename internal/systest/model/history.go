@@ -64,6 +64,8 @@ type History struct {
 	Recurring Recurring
 	// FollowUps is the number of equal events that each call of a handler records. It may be zero.
 	FollowUps int
+	// Hooks is true if the groups that keep their dead letters in the inbox have a dead-letter hook.
+	Hooks bool
 	// Watching is zero if no process has watchers.
 	Watching Watching
 	// Errors are errors of calls that had no reason to fail.
@@ -269,6 +271,8 @@ type State struct {
 	Ticks []Time
 	// FollowUps has the effects of follow-up events, in a group whose database no restore has changed.
 	FollowUps []FollowUp
+	// Hooks has the committed effects of dead-letter hooks. FailedHooks has the dead letters that show a hook's failure.
+	Hooks, FailedHooks []Hook
 	// Running has the names of the processes that have not ended. Only the rules for watchers need it.
 	Running []string
 	// Scheduled has the names of events that still wait for their time. Refused has the ids of

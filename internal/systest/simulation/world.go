@@ -127,6 +127,7 @@ func newWorld(tb testing.TB, d dialecttest.Database, plan *Plan) *world {
 		}
 	}
 	w.prepareFollowUps(d)
+	w.prepareHooks()
 	return w
 }
 
