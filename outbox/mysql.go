@@ -68,7 +68,7 @@ func (o *Outbox) bufferUntilCommit(ctx context.Context, tx Execer, keys event.Ke
 	isTick := ctx.Value(scheduleKey{}) != nil // its transaction has locked the schedule's row already
 	needsOrder := hasKey && !isTick && (commits || !o.cfg.optionalTx)
 	t := consume.TransactionOf(ctx)
-	inHandler := t != nil && (isInboxTx(t, tx) || t.IsOpenOn(o.pool.Connections().ID()) && poolIn(tx) == nil)
+	inHandler := t != nil && (isInboxTx(t, tx) || t.IsOpenOn(o.pool.Connections().ID()) && autocommitter(tx) == nil)
 	target := holdTarget{o, rows[0].Topic, inHandler}
 	if inHandler { // tx may be a wrapper that cannot query
 		t.Lookup.Lock()
@@ -108,7 +108,7 @@ func (t holdTarget) check(tx Execer, keys event.Keys) func(context.Context, dial
 			err = fmt.Errorf("%w: %s", dialect.ErrConflict, err.Error())
 		}
 		if err != nil {
-			return t.outbox.recordFailed(t.topic, tx, err)
+			return t.outbox.recordError(t.topic, tx, err)
 		}
 		t.outbox.relay.Recorded(n)
 		return nil
