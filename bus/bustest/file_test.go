@@ -317,7 +317,7 @@ subscriptions:
 // those read would have no effect in a test, and the log would not say so.
 func TestEachKeyOfTheFileAppliesInTheKitOrIsNamed(t *testing.T) {
 	t.Parallel()
-	applied := strings.Fields("version service outboxes schedules inbox defaults subscriptions watch retired unread encryption baggage drain_timeout read_ahead")
+	applied := strings.Fields("version service outboxes schedules inbox defaults subscriptions watch retired unread encryption schema_registry propagate_headers baggage drain_timeout read_ahead")
 	named := strings.Fields("transport transports topics require_broker databases payloads")
 	for field := range reflect.TypeFor[config.Config]().Fields() {
 		key, _, _ := strings.Cut(field.Tag.Get("config"), ",")

@@ -93,8 +93,10 @@ func (p *Policy) again(v Verdict, r Result, failures int, bound time.Duration) V
 	}
 	keepsFailing := max(v.Delay, bound) >= parkAfter/time.Duration(max(failures, 1))
 	tooLong := p.ParkAbove > 0 && v.Delay > p.ParkAbove || p.AsksTooLong(v.Cause)
+	failsAlone := keepsFailing && !r.Widespread
+	mayPark := p.ParkFailing && !IsUncounted(r.Err)
 	v.Action = Retry
-	if tooLong || p.ParkFailing && (keepsFailing && !r.Widespread || r.Move) && !IsUncounted(r.Err) {
+	if tooLong || mayPark && (failsAlone || r.Move) {
 		v.Action = Park
 	}
 	return v

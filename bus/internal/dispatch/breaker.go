@@ -20,7 +20,7 @@ import (
 //
 // The state machine is [outage.Gate], which names its phases after the flow of events:
 //
-//	Open     the breaker is closed, and all events pass
+//	Flowing  the breaker is closed, and all events pass
 //	Stopped  the breaker is open, and only probes pass
 //	Slowed   a probe has succeeded, and throughput is ramping up
 //	Expired  the outage has exceeded the outage wait, so failures count again
@@ -123,7 +123,7 @@ func (b *breaker) status(now time.Time) outage.Status {
 
 func (b *breaker) logPhaseChange(now time.Time) {
 	s, before := b.status(now), outage.Phase(b.loggedPhase.Load())
-	unreported := s.Phase == outage.Slowed && before == outage.Open // the outage itself was not logged
+	unreported := s.Phase == outage.Slowed && before == outage.Flowing // the outage itself was not logged
 	if s.Phase == before || unreported || !b.loggedPhase.CompareAndSwap(int64(before), int64(s.Phase)) {
 		return
 	}
@@ -134,7 +134,7 @@ func (b *breaker) logPhaseChange(now time.Time) {
 		b.log.Error("outage exceeded the outage wait, counting attempts again", "since", s.Since, "error", s.Reason)
 	case outage.Slowed:
 		b.log.Info("outage is over, ramping up")
-	case outage.Open:
+	case outage.Flowing:
 		b.log.Info("subscription is back at full throughput")
 	}
 }
@@ -152,7 +152,7 @@ func (b *breaker) healthErr() error {
 		return fmt.Errorf("outage since %s, longer than the outage wait, so attempts count again: %s", since, status.Reason)
 	case outage.Slowed:
 		return errSlowed
-	case outage.Open:
+	case outage.Flowing:
 	}
 	return nil
 }

@@ -42,7 +42,8 @@ func (db *database) await(ctx context.Context) error {
 // recovering reports whether an outage has just ended.
 func (db *database) recovering() bool { return db != nil && db.probe.Recovering() }
 
-// causedFailure reports whether an attempt has failed because the database is down.
+// causedFailure reports whether an attempt has failed because the database is down. The inbox marks
+// its database errors as uncounted, so FromHandler is false for them.
 func (db *database) causedFailure(ctx context.Context, v consume.Verdict) bool {
 	if db == nil || v.Cause == nil || v.Action == consume.Release || v.FromHandler() || errors.Is(v.Cause, consume.ErrPostponed) {
 		return false

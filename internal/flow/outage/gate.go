@@ -81,10 +81,10 @@ type mark struct {
 
 // Gate belongs to one subscription in one process. It is safe for concurrent use.
 type Gate struct {
-	limit   time.Duration
-	notices bool        // any error can stop the gate, not only one that says Unavailable
-	used    atomic.Bool // an event has failed; before that, no event takes the lock
-	moves   *rate.Limiter
+	limit         time.Duration
+	anyErrorStops bool        // any error can stop the gate, not only one that says Unavailable
+	used          atomic.Bool // an event has failed; before that, no event takes the lock
+	moves         *rate.Limiter
 
 	mu        sync.Mutex
 	marks     *recent.Map[eventID, mark]
@@ -99,7 +99,7 @@ type Gate struct {
 // [DefaultLimit].
 func NewGate(limit time.Duration) *Gate {
 	return &Gate{
-		limit: cmp.Or(limit, DefaultLimit), notices: limit > 0, marks: recent.New[eventID, mark](0, maxMarks), failing: make(map[string]bool),
+		limit: cmp.Or(limit, DefaultLimit), anyErrorStops: limit > 0, marks: recent.New[eventID, mark](0, maxMarks), failing: make(map[string]bool),
 		moves: rate.NewLimiter(movesASecond, movesAtOnce),
 	}
 }
@@ -238,27 +238,27 @@ func (g *Gate) Failed(now time.Time, t Ticket, e Event, f Failure) Finding {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	m := g.mark(now, e)
-	meanwhile, doubts := g.successes-m.successes, now.Before(g.doubtEnds)
-	m.bad = m.bad || m.failed && meanwhile >= Keys && !doubts
+	meanwhile, justRecovered := g.successes-m.successes, now.Before(g.doubtEnds)
+	m.bad = m.bad || m.failed && meanwhile >= Keys && !justRecovered
 	m.failed, m.successes = true, g.successes
 	if m.polls++; !f.Polls {
 		m.polls = 0
 	}
-	waits := (g.notices || f.Unavailable) && !g.waitedOut(now, m)
+	mayExcuse := (g.anyErrorStops || f.Unavailable) && !g.waitedOut(now, m)
 
-	sign := meanwhile == 0 && !m.bad
-	if sign && len(g.failing) < Keys {
+	suggestsOutage := meanwhile == 0 && !m.bad
+	if suggestsOutage && len(g.failing) < Keys {
 		g.failing[cmp.Or(e.Key, e.ID)] = true
 	}
 	widespread := len(g.failing) == Keys
-	if g.stop == nil && waits && sign && widespread {
+	if g.stop == nil && mayExcuse && suggestsOutage && widespread {
 		g.stop = newStop(now, g.moves)
 	}
 	if g.stop != nil {
 		g.stop.failed(now, t, e, f.Reason)
 	}
 	g.pace.slower(now, t.gap)
-	return Finding{Excused: waits && (g.stop != nil || doubts || f.Unavailable), Widespread: widespread, Move: t.Move}
+	return Finding{Excused: mayExcuse && (g.stop != nil || justRecovered || f.Unavailable), Widespread: widespread, Move: t.Move}
 }
 
 // Unused gives back the ticket of an attempt that says nothing about an outage, for example that of a
@@ -285,7 +285,7 @@ type Phase int
 
 // The phases.
 const (
-	Open    Phase = iota
+	Flowing Phase = iota
 	Slowed        // it speeds up after a stop
 	Stopped       // it tries single events
 	Expired       // the outage has lasted for longer than the limit, so attempts count again

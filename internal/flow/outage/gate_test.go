@@ -56,7 +56,7 @@ func TestFullSpeedReturnsAboutFiveSecondsAfterASuccess(t *testing.T) {
 	now = now.Add(time.Minute)
 	g.Succeeded(now)
 	var took time.Duration
-	for g.Status(now.Add(took)).Phase != outage.Open {
+	for g.Status(now.Add(took)).Phase != outage.Flowing {
 		wait := g.Ask(now.Add(took), ofKey(0)).Wait
 		if wait == 0 {
 			g.Succeeded(now.Add(took))

@@ -99,7 +99,7 @@
 
 - promise: The next run of a job begins a new trace.
   file: outbox/record.go
-  old: scheduled && repeats(
-  new: false && repeats(
+  old: scheduled && reschedulesItself(
+  new: false && reschedulesItself(
   package: bus
   test: TestOnlyTheRepeatOfAJobBeginsANewTrace

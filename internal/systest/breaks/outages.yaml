@@ -1,6 +1,6 @@
 - promise: During an outage of a system that handlers call, events use up no attempts.
   file: internal/flow/outage/gate.go
-  old: 'Excused: waits && ('
+  old: 'Excused: mayExcuse && ('
   new: 'Excused: false && ('
   package: bus
   test: TestSettingsAndErrorsDecideWhetherAnOutageCostsAttempts/own policy, turned on
@@ -56,7 +56,7 @@
 
 - promise: An event that returns Unavailable uses up no attempt, even while other events succeed.
   file: internal/flow/outage/gate.go
-  old: '(g.stop != nil || doubts || f.Unavailable)'
-  new: '(g.stop != nil || doubts)'
+  old: '(g.stop != nil || justRecovered || f.Unavailable)'
+  new: '(g.stop != nil || justRecovered)'
   package: bus
   test: TestOnlyUnavailableEventsOutlastAnOutageWhileOthersSucceed
