@@ -27,15 +27,16 @@ const (
 // WithBeginning sets where a new group starts reading the topic. It applies only to a
 // subscription's first startup, and never moves an existing position on the broker.
 //
-// By default, a group starts with the oldest event. However, on the sql transport, Kafka and NATS,
-// its first startup with an inbox fails if the group's backlog contains an event that is over an
-// hour old, because a new or renamed group would otherwise reprocess the topic's history. Pass
-// [BeginWithOldest] to confirm that this is intended.
+// By default, a group starts with the oldest event. To keep a new or renamed group from
+// reprocessing history by accident, its first startup fails if its backlog contains an event that
+// is over an hour old. This check applies to groups with an inbox on the sql transport, Kafka and
+// NATS. If you do want the old events, pass [BeginWithOldest].
 //
 // [BeginWithNew] stores the position on the broker before [Bus.Ready] is closed. It requires
-// [WithInbox], which records the first startup so that the group never skips events later: after a
-// change of broker, or if the broker loses the position, the group resumes with the oldest event.
-// The first startup fails if the transport cannot skip events; see [transport.Beginner].
+// [WithInbox], because the inbox remembers that the group has started before. Only the first
+// startup skips events. If the broker later loses the position, or you switch brokers, the group
+// resumes with the oldest event. The first startup fails if the transport cannot skip events; see
+// [transport.Beginner].
 //
 // On Kafka, NATS and the sql and memory transports, the group skips everything published before its
 // first startup, even if `seambus create` ran earlier. On Kafka, this causes a rebalance if the

@@ -61,8 +61,8 @@ const (
 //
 // By default, a dead letter blocks its key as with HoldKey, unless its event came from a schedule.
 // Even events with a higher aggregate version wait, so use [PassKey] if each event contains the
-// entity's full state. The default is PassKey if there is no inbox, with [WithAnyOrder], and if
-// dead letters go to another store.
+// entity's full state. The default is PassKey in three cases: the subscription has no inbox, it
+// uses [WithAnyOrder], or it stores its dead letters outside the inbox.
 //
 // All replicas in a group must use the same setting.
 func WithOnDead(p OnDead) SharedOption {
@@ -91,11 +91,12 @@ func WithKeepStale(keep bool) SharedOption {
 // extra query per event. By default, attempts are counted in memory and the inbox counts only
 // crashes. Either way, an event that keeps crashing the process is eventually dead-lettered.
 //
-// With this option, a crash counts as an attempt for every event in progress. After two consecutive
-// crashed attempts, an event is a suspect. A process handles only one suspect at a time, so that
-// the next crash is not blamed on the other suspects. New events are not delayed. Before an event
-// becomes a suspect, crashes caused by other events can use up two of its attempts. Allow at least
-// three attempts, and more if its own handler can fail.
+// With this option, a crash counts as an attempt for every event in progress. A harmless event can
+// therefore lose two attempts to crashes that another event causes. Set the retry limit to at least
+// three, plus the retries that you want for ordinary errors.
+//
+// After two crashes in a row, an event is a suspect. A process handles only one suspect at a time,
+// so that the next crash is not blamed on the others. New events are not delayed.
 //
 // Duplicates that are delivered concurrently share one count, so each may use up an attempt.
 func WithDurableAttempts() SharedOption {
@@ -122,12 +123,12 @@ func WithRetry(p middleware.RetryPolicy) SharedOption {
 // gradually.
 //
 // The default is four hours, or zero if [WithRetry] allows only one attempt. With zero, only
-// [Unavailable] errors open the circuit breaker. Each process detects outages independently.
+// [Unavailable] errors open the circuit breaker, and they still wait for up to four hours. Each
+// process detects outages independently.
 //
-// A transport reads only a limited number of events ahead in each partition, and failing keys can
-// fill that window. If at most 20 keys are failing, their events are moved into the inbox after
-// about 30 seconds, so that the events behind them can be tried. With more keys, or without an
-// inbox, those events wait.
+// The events of failing keys can fill a partition's read-ahead buffer, so that no other key is
+// tried. To make room, the bus moves them into the inbox after about 30 seconds. This requires an
+// inbox, and happens only if at most 20 keys are failing.
 func WithOutageWait(d time.Duration) SharedOption {
 	return numberOption("bus.WithOutageWait", "outage wait", d, 0, func(s *shared) *time.Duration { return &s.OutageWait })
 }
@@ -176,18 +177,20 @@ func WithConcurrency(n int) SharedOption {
 // the same inbox. With [WithInbox], the group's replicas also share it, according to their load.
 // Without an inbox, the limit applies to each replica separately.
 //
-// A replica that has all the load receives at least about 90% of the limit. During a rollout the
-// lowest limit applies, and replicas without a limit are not counted. A crashed replica's share is
-// redistributed after ten seconds. If the database is unresponsive for ten seconds, the running
-// replicas slow down to a combined 10% of the limit, and new replicas wait. A replica that has
-// stopped sending heartbeats may have lost the database rather than crashed, so its part of that
-// 10% stays reserved for ten minutes after its last heartbeat. Coordination costs each replica two
-// statements per second, or two every ten seconds while idle.
+// The replicas coordinate through the inbox's database. This costs each of them two statements per
+// second, or two every ten seconds while idle.
 //
-// After an idle period, a replica may burst above the limit by one event plus 50 ms worth of
-// events. After a database stall, the events that had already passed the limiter reach the handler
-// together: up to one second's worth (or four events, if that is more) or, for a batch handler, the
-// batches that were waiting.
+//   - If one replica has all the load, it receives at least about 90% of the limit.
+//   - During a rollout, the lowest limit applies. Replicas without a limit are not counted.
+//   - A crashed replica's share is redistributed after ten seconds.
+//   - If the database is unresponsive for ten seconds, the running replicas slow down to a combined
+//     10% of the limit, and new replicas wait. The rate can be lower still if a replica has crashed
+//     in the last ten minutes.
+//
+// Short bursts can exceed the limit. After an idle period, a replica may handle one extra event
+// plus 50 ms worth of events. After a database stall, the events that were waiting for the database
+// reach the handler together. This burst is at most one second's worth of events, or four events at
+// very low rates. A batch handler receives all the batches that were waiting.
 func WithRateLimit(perSecond float64) SharedOption {
 	return sharedOption{"bus.WithRateLimit", perSecond, func(s *shared) error {
 		if perSecond < 0 || math.IsNaN(perSecond) || math.IsInf(perSecond, 0) {
@@ -225,8 +228,8 @@ func WithLargestEvent(n int) SharedOption {
 // Middleware can skip an event by returning nil without calling the handler. However, if the event
 // has already failed or waited in the inbox, skipping it dead-letters it.
 //
-// An event that is moved into the inbox behind a failing event with the same key passes through the
-// middleware twice: when it is stored, and when it is handled.
+// Middleware can see an event twice. If the event has to wait in the inbox behind a failing one,
+// middleware runs once when it is stored and again when it is handled.
 func WithMiddleware(m ...message.HandlerMiddleware) SharedOption {
 	return sharedOption{"bus.WithMiddleware", m, func(s *shared) error { return more(&s.Middleware, m) }}
 }
@@ -258,8 +261,8 @@ func more(list *[]message.HandlerMiddleware, m []message.HandlerMiddleware) erro
 // header.
 //
 //   - Kafka: kafka_partition, kafka_offset and kafka_timestamp. The record's key is in
-//     ce_partitionkey, or in kafka_key if that header already exists. For a repeated header, the
-//     last value is used.
+//     ce_partitionkey. If the producer has set ce_partitionkey itself, the record's key is in
+//     kafka_key. For a repeated header, the last value is used.
 //   - NATS: nats_subject, nats_sequence and nats_timestamp. For a repeated header, the first value
 //     is used.
 //   - RabbitMQ: amqp_exchange, amqp_routing_key, amqp_type, amqp_message_id, amqp_correlation_id,
@@ -279,9 +282,10 @@ func more(list *[]message.HandlerMiddleware, m []message.HandlerMiddleware) erro
 //   - Kafka and NATS use the message's position and timestamp.
 //   - An SQS FIFO queue uses the ID selected by its deduplication_ids setting. Without that setting
 //     msg.UUID is empty, so do not build an ID from it. A standard queue uses the message ID.
-//   - RabbitMQ uses the message_id property, or else a random ID. A decoder that uses the random ID
-//     must include it verbatim in the event's ID, because the inbox does not recognize a hash of
-//     it.
+//   - RabbitMQ uses the message_id property, or else a random ID. A random ID changes on
+//     redelivery, so the inbox dead-letters redelivered messages that have one. If your decoder
+//     builds the event's ID from msg.UUID, include that value unchanged. A hash would bypass this
+//     protection.
 //   - On the sql and memory transports, the message has no ID and is dead-lettered.
 func WithDecoder(d event.Decoder) SubscribeOption {
 	return subscribeOption{"bus.WithDecoder", d, func(s *subscription) { s.Decoder = d }}

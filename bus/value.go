@@ -51,7 +51,7 @@ func differs(name string, before, now []any) error {
 				"it applies to the whole subscription, so pass it with one of them, or the same variable with both", name)
 		}
 	}
-	return fmt.Errorf("%s is %s with one handler and %s with another: it applies to the whole subscription, so pass it once",
+	return fmt.Errorf("option %s is %s with one handler and %s with another: it applies to the whole subscription, so pass it once",
 		name, showValues(before), showValues(now))
 }
 

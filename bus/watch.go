@@ -26,9 +26,10 @@ import (
 //
 // A topic's watchers are called sequentially, in order per key. If E is an interface, fn receives
 // all events that implement it. There are no transactions, retries or dead letters, and a panic is
-// only reported. fn may also receive duplicates, stale events, and events from before startup. If
-// the transport provides [transport.Delivery.Published], the process skips events published more
-// than ten minutes before it started, and calls the [OnMissed] function.
+// only reported. fn may also receive duplicates, stale events, and events from before startup. A
+// process skips events that were published more than ten minutes before it started, and calls the
+// [OnMissed] function instead. This requires a transport that reports the publish time
+// ([transport.Delivery.Published]).
 //
 // A slow watcher delays only its own topic's watchers in its own process. If it has not returned
 // after 35 seconds, this is reported in the log, [Bus.Health] and `seambus status`. A process
@@ -39,9 +40,9 @@ import (
 // Watch requires a service name ([WithSource]) and an inbox ([WithInbox]) in a database that all
 // replicas share; for SQLite, see [WithOneMachine]. An ordinary consumer group, "<source>-watch",
 // copies the topic into that database. The copies are retained for ten minutes, and their IDs for
-// the inbox's usual retention. The group starts with new events if the transport supports that, and
-// inherits only the inbox, the encryption keys and [WithAnyOrder] from the bus. On PostgreSQL, each
-// process keeps one connection open for notifications.
+// the inbox's usual retention. The group starts with new events if the transport supports that. Of
+// the bus's options, it inherits only the inbox, the encryption keys and [WithAnyOrder]. On
+// PostgreSQL, each process keeps one connection open for notifications.
 //
 // List the topic under watch in the config file, so that `seambus migrate up` and `seambus create`
 // set up the two tables and the group. The supported options are [OnMissed], [WithDecoder],
@@ -149,9 +150,9 @@ func (s *subscription) becomeCopier(b *Bus) {
 }
 
 // WithOneMachine declares that all processes of the service run on one machine and share the same
-// SQLite file as their inbox. With a SQLite inbox and a broker such as Kafka or NATS, [Bus.Run]
-// rejects [Watch] unless you pass this option, because a process with its own file would receive
-// only some of the events.
+// SQLite file as their inbox. A process with its own file would receive only some of the watched
+// events. With a SQLite inbox and a broker such as Kafka or NATS, [Bus.Run] therefore rejects
+// [Watch] unless you pass this option.
 func WithOneMachine() Option { return busOption(func(c *config) { c.oneMachine = true }) }
 
 // mayHaveOwnFiles reports whether the broker of s can divide its events among processes that do not share

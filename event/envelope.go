@@ -212,8 +212,9 @@ func WithSequence(msg *message.Message) (*Envelope, error) {
 // Decoder converts a message into an envelope, for topics whose producer does not use CloudEvents.
 // The bus calls it once per delivery, or several times for a message without a UUID. It must be
 // safe for concurrent use and must not modify the message, although the envelope may share the
-// message's payload. Set the envelope's Time from the message, or leave it zero: with time.Now, a
-// reply that waited in a backlog would appear to have missed a saga's deadline.
+// message's payload. Set the envelope's Time from the message, or leave it zero. Do not use
+// time.Now, because a reply that waited in a backlog would then appear to have missed a saga's
+// deadline.
 //
 // An error is a contract break. So is an envelope without an ID, because the inbox could not
 // deduplicate it. Errors are logged, with any payload data quoted by wrapped encoding/json errors
