@@ -152,7 +152,8 @@ func (c *comparison) doubtSource(ctx context.Context, e *inboxstore.Effect) (err
 		}
 	}
 	if e.Handled.After(likely.keptFrom()) {
-		c.doubt(fmt.Sprintf("the group also gets events from %q, which no given outbox has: also name that service", e.Source))
+		c.doubt(fmt.Sprintf("the group also gets events from %q, which no given outbox has: also name that service, "+
+			"or, if it publishes without an outbox (Bus.Publish or rpc requests), select only the other topics", e.Source))
 	}
 	return nil
 }

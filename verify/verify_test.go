@@ -157,7 +157,7 @@ func TestSeveralProducersOfATopic(t *testing.T) {
 		}
 		all := s.Services
 		s.Services = all[:2]
-		s.Want("missing Applied=2 Missing=2 a3 a5", `events from "till"`)
+		s.Want("missing Applied=2 Missing=2 a3 a5", `events from "till", which no given outbox has: also name that service, or, if it publishes without an outbox`)
 		s.Services = slices.Concat(all, all) // shared tables count once
 		s.Repair(verifytest.Signed, "missing Applied=4 Missing=3 Repaired=3 a3 a5 a4")
 		s.Applied("a1 a2 a3 a4 a5 b1 b2")
