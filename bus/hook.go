@@ -24,6 +24,7 @@ import (
 //
 // If fn returns an error or panics, its writes are rolled back, and the dead letter is stored anyway
 // with that failure added to its reason. fn then runs again only if the event is dead-lettered again.
+// This includes an error from [Unavailable]: a hook does not wait for an outage to end.
 //
 // fn is not called for an event that cannot be decoded, because such an event is redriven
 // automatically once it can be. It is also not called when an operator dead-letters a waiting
