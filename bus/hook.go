@@ -26,9 +26,9 @@ import (
 // with that failure added to its reason. fn then runs again only if the event is dead-lettered again.
 // This includes an error from [Unavailable]: a hook does not wait for an outage to end.
 //
-// fn is not called for an event that cannot be decoded, because such an event is redriven
-// automatically once it can be. It is also not called when an operator dead-letters a waiting
-// event, because the CLI and the console do not run your code.
+// fn is not called for an event that cannot be decoded. Such an event is redriven automatically
+// when you deploy a version that can decode it. fn is also not called when an operator dead-letters
+// a waiting event, because the CLI and the console do not run your code.
 //
 // The subscription must store its dead letters in an inbox. Pass the option only once per type.
 func OnDeadLetter[E event.Event](fn func(ctx context.Context, e E, cause error) error) SubscribeOption {

@@ -13,8 +13,9 @@ import (
 // setting in the config file is propagate_headers.
 //
 // To override a header for one event, or to omit it, use [event.WithHeader]. In a batch handler,
-// record with each event's context from [Each] or [Contexts]. With the context of the whole batch,
-// recording fails if its events have different values.
+// record with each event's context from [Each] or [Contexts]. If you record with the batch's own
+// context instead, the call fails unless all events in the batch have the same values for these
+// headers.
 //
 // By default no header is inherited.
 func WithPropagatedHeaders(names ...string) Option {

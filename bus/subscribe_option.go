@@ -122,13 +122,14 @@ func WithRetry(p middleware.RetryPolicy) SharedOption {
 // events at growing intervals. Meanwhile, events stay on the broker. After a success, it ramps up
 // gradually.
 //
-// The default is four hours, or zero if [WithRetry] allows only one attempt. With zero, only
-// [Unavailable] errors open the circuit breaker, and they still wait for up to four hours. Each
-// process detects outages independently.
+// The default is four hours, or zero if [WithRetry] allows only one attempt. If d is zero, ordinary
+// errors never open the circuit breaker. [Unavailable] errors still open it, and their events wait
+// for up to four hours. Each process detects outages independently.
 //
-// The events of failing keys can fill a partition's read-ahead buffer, so that no other key is
-// tried. To make room, the bus moves them into the inbox after about 30 seconds. This requires an
-// inbox, and happens only if at most 20 keys are failing.
+// A few failing keys can fill a partition's read-ahead buffer with their events, and the bus then
+// cannot read the events of healthy keys. If the subscription has an inbox and at most 20 keys are
+// failing, the bus makes room after about 30 seconds by moving the failing keys' events into the
+// inbox.
 func WithOutageWait(d time.Duration) SharedOption {
 	return numberOption("bus.WithOutageWait", "outage wait", d, 0, func(s *shared) *time.Duration { return &s.OutageWait })
 }
@@ -284,8 +285,8 @@ func more(list *[]message.HandlerMiddleware, m []message.HandlerMiddleware) erro
 //     msg.UUID is empty, so do not build an ID from it. A standard queue uses the message ID.
 //   - RabbitMQ uses the message_id property, or else a random ID. A random ID changes on
 //     redelivery, so the inbox dead-letters redelivered messages that have one. If your decoder
-//     builds the event's ID from msg.UUID, include that value unchanged. A hash would bypass this
-//     protection.
+//     builds the event's ID from msg.UUID, do not hash or otherwise change that value, or the inbox
+//     cannot recognize the ID as random.
 //   - On the sql and memory transports, the message has no ID and is dead-lettered.
 func WithDecoder(d event.Decoder) SubscribeOption {
 	return subscribeOption{"bus.WithDecoder", d, func(s *subscription) { s.Decoder = d }}

@@ -100,7 +100,7 @@ func (e *Envelope) writeTo(md message.Metadata) {
 }
 
 // FromMessage reads the envelope of msg. The result shares its payload and metadata with msg,
-// except in the last two of these special cases:
+// unless the message has to be converted or unwrapped. There are three special cases:
 //
 //   - A message without CloudEvents attributes, for example from a standalone Watermill service,
 //     uses its UUID as the ID, and has an empty Type.
