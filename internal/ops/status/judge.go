@@ -245,7 +245,8 @@ func (g *Group) judgeFlow(in *inbox.Activity, progress, now time.Time) {
 	case g.Members == 0 && g.runningHost(in) != "":
 		g.note(Critical, "stopped", "The group has no live members on the broker, but "+g.runningHost(in)+" has just reported to the inbox. "+
 			"Unless that process was killed in the last 90 seconds, it is running and cannot reach the broker or join the group. "+
-			"Check its /readyz and logs, and its broker address, credentials and network.")
+			"Check its /readyz and logs, and its broker address, credentials and network. "+
+			"If its database was restored, that report may be from the backup: run seambus verify --repair first.")
 	case g.Members == 0 && g.isNew():
 		g.note(Critical, "stopped", "The group has no live members, and its inbox has no record of it. If the group is new, "+
 			"start its service after seambus create, and after its backfill if it needs one.")
