@@ -268,14 +268,17 @@ func TestGiveUpHoldsTheKeyIfTheSubscriptionDoes(t *testing.T) {
 		w.publish(placedEvent(1, 1), placedEvent(1, 2))
 		w.await("e-1.1:ready:1 e-1.2:held:0")
 		w.order(w.in.GiveUp, "e-1.1")
-		w.restart(bus.WithOnDead(bus.PassKey))
-		w.publish(placedEvent(2, 1), placedEvent(2, 2))
-		w.await("e-1.1:dead:1 e-1.2:held:0 e-2.1:ready:1 e-2.2:held:0")
-		w.order(w.in.GiveUp, "e-2.1")
-		w.await("e-1.1:dead:1 e-1.2:held:0 e-2.1:dead:1")
+		w.publish(placedEvent(1, 3))
+		w.await("e-1.1:dead:1 e-1.2:held:0 e-1.3:held:0")
 		if _, err := w.in.GiveUp(t.Context(), orderFor("e-1.2")); !errors.Is(err, inbox.ErrNotWaiting) {
 			t.Errorf("a held event: %v", err)
 		}
+		w.restart(bus.WithOnDead(bus.PassKey)) // releases the blocked key
+		w.await("e-1.1:dead:1")
+		w.publish(placedEvent(2, 1), placedEvent(2, 2))
+		w.await("e-1.1:dead:1 e-2.1:ready:1 e-2.2:held:0")
+		w.order(w.in.GiveUp, "e-2.1")
+		w.await("e-1.1:dead:1 e-2.1:dead:1")
 		if _, err := w.in.GiveUp(t.Context(), orderFor("")); err == nil || !strings.Contains(err.Error(), "filter is empty") {
 			t.Errorf("an empty filter: %v", err)
 		}

@@ -110,7 +110,7 @@ func leaveKeysToAnother(t *testing.T, failsAfter time.Duration) {
 			}
 			return nil
 		}
-		options := []outbox.Option{outbox.WithPoll(2 * time.Second)}
+		options := []outbox.Option{outbox.WithPoll(2 * time.Second), outbox.WithActiveRelays(2)}
 		first := newBox(t, db, unreachable, options...)
 		start(t, t.Context(), first)
 		await.Virtual(time.Second)

@@ -118,7 +118,7 @@ func TestMistakesOfOperators(t *testing.T) {
 		{"outbox lst --config seambus.yaml", exitUsage, "unknown command"},
 		{"outbox status postgres://shop:secret@db/shop", exitUsage, "seambus: invalid usage: pass the DSN in the SEAMBUS_DSN environment variable"},
 		{"outbox status --dsn postgres://shop:secret@db/shop", exitUsage, "seambus: invalid usage: pass the DSN in the SEAMBUS_DSN environment variable"},
-		{"outbox list --config seambus.yaml --outbox billing --since yesterday", exitUsage, "write 2026-01-31T08:00:00Z or 2h"},
+		{"outbox list --config seambus.yaml --outbox billing --since yesterday", exitUsage, "2026-01-31T08:00:00Z, 2h or 2d"},
 		{"deadletter list --config 'only record.yaml'", exitUsage, "only record.yaml has no inbox"},
 		{"deadletter show --config seambus.yaml", exitUsage, "an event ID is required"},
 		{"deadletter discard --config seambus.yaml --all", exitUsage, "--by and --why are required"},

@@ -3,6 +3,7 @@ package cli
 import (
 	"context"
 	"errors"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -46,6 +47,20 @@ func TestRunbooksForAWaitingEvent(t *testing.T) {
 		r.example("7-65f2…", strings.TrimSpace(seal))
 		r.next(exitOK, "done: 1")
 		r.ask("the discard")
+	})
+}
+
+func TestRunbookForDiscardingBlockedEvents(t *testing.T) {
+	testlevel.All(t)
+	follow(t, "Discard a dead letter with the events that it blocks", func(r *runbook) {
+		r.example("--key 41", "--key y")
+		r.publish("y2 y3")
+		r.awaitRow("billing", `SELECT count(*) FROM seambus_parked`, "4")
+		r.next(exitOK, r.ids["y2"], r.ids["y3"])
+		preview := r.take()
+		confirm := regexp.MustCompile(`--confirm \S+`).FindString(r.run(preview, exitOK, "would discard: 2 blocked events"))
+		r.run(strings.Replace(preview, "--dry-run", confirm, 1), exitOK, "done: 1", "done: 2 blocked events")
+		r.awaitRow("billing", `SELECT count(*) FROM seambus_parked WHERE state <> 'discarded'`, "1")
 	})
 }
 

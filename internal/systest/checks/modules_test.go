@@ -13,8 +13,8 @@ import (
 var (
 	// brokerClient matches the modules of the brokers' clients, and Watermill's adapters for them.
 	brokerClient = regexp.MustCompile(`^github\.com/(aws/|twmb/|IBM/sarama|nats-io/|rabbitmq/|ThreeDotsLabs/watermill-(amqp|aws|kafka))`)
-	// needsBroker matches the public packages that import such a client.
-	needsBroker = regexp.MustCompile(`^(cmd/cli|config/rdsiam|transport/(kafka|nats|rabbitmq|sqs|watermillkafka|watermillsqs))(/|$)`)
+	// needsBroker matches the public packages that import such a client, a cloud SDK or the schema registry's client.
+	needsBroker = regexp.MustCompile(`^(cmd/cli|config/rdsiam|event/avroevent|payload/blobstore|transport/(kafka|nats|rabbitmq|sqs|watermillkafka|watermillsqs))(/|$)`)
 )
 
 // go mod tidy also records what the tests of each imported package need. So one test with Kafka in
