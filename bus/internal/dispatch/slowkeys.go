@@ -19,7 +19,7 @@ import (
 // A key's score is the time that it has recently spent in slow calls, minus the time between them. It
 // grows only if the handler takes longer than the transaction around it, which is what a move costs.
 const (
-	slowCall     = 20 * time.Millisecond   // shorter calls do not add to the score
+	slowCall     = 20 * time.Millisecond   // per event; shorter calls do not add to the score
 	maxCallScore = time.Second             // below slowScore, so that one stalled call is not enough
 	slowScore    = 1500 * time.Millisecond // the score from which a key is slow
 	maxScore     = 3 * time.Second         // so that a key that becomes fast is soon recognized
@@ -61,7 +61,7 @@ func (k *slowKeys) recordCall(msgs []*message.Message, began time.Time, err *err
 		return
 	}
 	took := time.Since(began)
-	if took < slowCall {
+	if took < slowCall*time.Duration(len(msgs)) { // a batch shares its transaction, but a move needs one per event
 		return
 	}
 	for _, msg := range msgs {
