@@ -3,7 +3,9 @@ package inboxstore_test
 import (
 	"crypto/rand"
 	"database/sql"
+	"fmt"
 	"testing"
+	"time"
 
 	"github.com/ThreeDotsLabs/watermill/message"
 
@@ -64,4 +66,51 @@ func parkTwice(t *testing.T, s *store.Store, db *sql.DB) {
 	check(t, err)
 	p.State = "dead"
 	check(t, s.Parked.Put(ctx, tx, p))
+}
+
+// A replay's sets of lanes have any size. If the size changed the text of a statement, each session would
+// plan it many times. The keys contain the special characters of an array literal.
+func TestSetsOfAllSizesShareTheirPlans(t *testing.T) {
+	t.Parallel()
+	d := dialecttest.PostgresAlone(t, "plans")
+	ctx, db := t.Context(), d.Migrated(t, dialect.SetInbox)
+	db.SetMaxOpenConns(1)
+	of, err := dialect.For(db)
+	check(t, err)
+	s, err := store.Open(ctx, db, of, sql.LevelDefault)
+	check(t, err)
+	transact := func(do func(*sql.Tx)) {
+		tx, err := db.BeginTx(ctx, nil)
+		check(t, err)
+		do(tx)
+		check(t, tx.Commit())
+	}
+	keys := []string{"NULL", `a","b`, `\`, "{}", " ä "}
+	for len(keys) < store.MaxSet {
+		keys = append(keys, fmt.Sprint(len(keys)))
+	}
+	lanes := make([]store.Lane, len(keys))
+	transact(func(tx *sql.Tx) {
+		for i, key := range keys {
+			lanes[i] = store.Lane{Group: "search", Topic: "orders", Key: key}
+			p := &store.Parked{Lane: key, State: "ready"}
+			p.DeadLetter = event.DeadLetter{Group: "search", Topic: "orders", ID: key, Message: new(message.Message)}
+			check(t, s.Parked.Append(ctx, tx, p))
+			check(t, s.Lanes.Replay(ctx, tx, lanes[i]))
+		}
+	})
+	replay := func(size int) (statements int) {
+		leases, err := s.Lanes.Lease(ctx, time.Hour, lanes[:size]...)
+		check(t, err)
+		if heads, err := s.Lanes.Heads(ctx, leases, true); err != nil || len(heads) != size {
+			t.Fatalf("%d heads, want %d: %v", len(heads), size, err)
+		}
+		transact(func(tx *sql.Tx) { check(t, s.Lanes.EndReplay(ctx, tx, leases...)) })
+		check(t, db.QueryRowContext(ctx, `SELECT count(*) FROM pg_prepared_statements`).Scan(&statements))
+		return statements
+	}
+	if small, large := replay(2), replay(store.MaxSet); large != small {
+		t.Errorf("%d prepared statements after a large set, want the %d of a small one", large, small)
+	}
+	dialecttest.WantKeptPlans(t, db, func() { replay(20) })
 }

@@ -1,9 +1,9 @@
 package inboxstore
 
 import (
-	"fmt"
 	"math/bits"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/seambus/seambus/internal/db/dialect"
@@ -51,20 +51,29 @@ const (
 // meanwhile, the statement locks that row but skips it. So lock the rows first if each one must change.
 func (s *database) among(l lookup, purpose string, values []string, args ...any) (string, []any) {
 	values = slices.Compact(slices.Sorted(slices.Values(values)))
-	list := make([]string, 1<<bits.Len(uint(len(values)-1))) // so that there are few different texts
-	for i := range list {
-		args = append(args, values[min(i, len(values)-1)])
-		list[i] = fmt.Sprint("$", len(args))
+	where, noscan := ` WHERE `+l.fixed+l.column, ` {noscan `+l.number+`}`
+	next := func(value string) string {
+		args = append(args, value)
+		return "$" + strconv.Itoa(len(args))
 	}
-	where, noscan, all := ` WHERE `+l.fixed+l.column, ` {noscan `+l.number+`}`, strings.Join(list, ", ")
 	switch {
-	case len(list) == 1:
-		return where + ` = ` + all + noscan, args
-	case s.Name() != dialect.Postgres:
-		return where + ` IN (` + all + `)`, args
+	case len(values) == 1:
+		where += ` = ` + next(values[0]) + noscan
+	case s.Name() == dialect.Postgres: // One text serves all sizes, because planning takes longer than running.
+		var array dialect.Array
+		for _, value := range values {
+			array.Add(value)
+		}
+		where = ` WHERE ctid = ANY (ARRAY(SELECT r.ctid FROM unnest({array ` + next(array.String()) + ` AS text}) AS wanted,
+  LATERAL (SELECT ctid FROM ` + l.table + where + ` = wanted` + noscan + purpose + `) r))` + noscan
+	default:
+		list := make([]string, 1<<bits.Len(uint(len(values)-1))) // so that there are few different texts
+		for i := range list {
+			list[i] = next(values[min(i, len(values)-1)])
+		}
+		where += ` IN (` + strings.Join(list, ", ") + `)`
 	}
-	return ` WHERE ctid = ANY (ARRAY(SELECT r.ctid FROM unnest(CAST(ARRAY[` + all + `] AS text[])) AS wanted,
-  LATERAL (SELECT ctid FROM ` + l.table + where + ` = wanted` + noscan + purpose + `) r))` + noscan, args
+	return where, args
 }
 
 // insertRows returns an INSERT with one row for each element. row has a question mark for each value.
@@ -72,7 +81,8 @@ func insertRows[T any](start, row, end string, all []T, values func(T) []any) (s
 	q := new(dialect.Query)
 	before := start + ` VALUES `
 	for _, one := range all {
-		q.Add(before+row, values(one)...)
+		q.Add(before)
+		q.Add(row, values(one)...)
 		before = `, `
 	}
 	return q.String() + end, q.Args
