@@ -188,10 +188,12 @@ type Query struct {
 
 // Add appends text. It replaces each question mark by the number of its argument.
 func (q *Query) Add(text string, args ...any) {
+	var number [20]byte // a statement may have thousands of arguments
 	for _, arg := range args {
 		before, after, _ := strings.Cut(text, "?")
 		q.Args = append(q.Args, arg)
-		q.text.WriteString(before + "$" + strconv.Itoa(len(q.Args)))
+		q.text.WriteString(before)
+		q.text.Write(strconv.AppendInt(append(number[:0], '$'), int64(len(q.Args)), 10))
 		text = after
 	}
 	q.text.WriteString(text)
