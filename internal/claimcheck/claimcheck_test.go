@@ -80,7 +80,8 @@ func (b *fakeBroker) list() string {
 // faultyBucket hangs while it is down.
 type faultyBucket struct {
 	claimcheck.Memory
-	down atomic.Bool
+	down     atomic.Bool
+	readable bool // only uploads hang
 }
 
 func (b *faultyBucket) Put(ctx context.Context, name string, data []byte) error {
@@ -92,7 +93,7 @@ func (b *faultyBucket) Put(ctx context.Context, name string, data []byte) error 
 }
 
 func (b *faultyBucket) Get(ctx context.Context, name string, limit int) ([]byte, error) {
-	if b.down.Load() {
+	if b.down.Load() && !b.readable {
 		<-ctx.Done()
 		return nil, ctx.Err()
 	}
@@ -159,6 +160,7 @@ func TestHangingStoreFailsOnlyTheKeysOfLargePayloadsAndOnlyOneCallerWaits(t *tes
 		if errors.Is(failed[1], transport.ErrUnavailable) || transport.Permanent(failed[1]) {
 			t.Errorf("a relay would blame the broker or the event for %v", failed[1])
 		}
+		await.Virtual(2 * time.Second) // until the next probe
 		results := make(chan error, 10)
 		for range cap(results) {
 			go func() { results <- c.Load(t.Context(), b.sent[0].Copy()) }()
@@ -172,10 +174,35 @@ func TestHangingStoreFailsOnlyTheKeysOfLargePayloadsAndOnlyOneCallerWaits(t *tes
 			}
 		}
 		bucket.down.Store(false)
+		await.Virtual(2 * time.Second)
 		if err := c.Load(t.Context(), b.sent[0]); err != nil {
 			t.Errorf("after the outage: %v", err)
 		}
 	})
+}
+
+func TestSmallEventWaitsForOneTimeoutBehindManyLargeOnes(t *testing.T) {
+	for name, readable := range map[string]bool{"all requests hang": false, "only uploads hang": true} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				bucket := &faultyBucket{readable: readable}
+				bucket.down.Store(true)
+				c := newClient(t, payload.Store{Bucket: bucket})
+				for range 2 { // the first call detects the outage, and the second one probes
+					var msgs []*message.Message
+					for _, key := range "abcdefghijklmnopqrst" {
+						msgs = append(msgs, newMessage(string(key), limit))
+					}
+					b, began := newBroker(), time.Now()
+					c.Publisher(b, broker.Of(b)).Publish("orders", append(msgs, newMessage("z", 1))...)
+					if took := time.Since(began); b.list() != "z" || took > 10*time.Second {
+						t.Errorf("sent %q after %v, want z within 10s", b.list(), took)
+					}
+					await.Virtual(5 * time.Second)
+				}
+			})
+		})
+	}
 }
 
 func TestLoadNeverReturnsAnotherPayload(t *testing.T) {

@@ -44,8 +44,9 @@ func New(s payload.Store) (*Client, error) {
 
 // OutageError reports that the store has failed. The event is not the cause.
 type OutageError struct {
-	cause string
-	at    time.Time
+	cause   string
+	at      time.Time
+	probeAt time.Time // earliest time of the next probe; zero if the request failed quickly
 }
 
 func (e *OutageError) Error() string { return "payload store is unavailable: " + e.cause }
@@ -151,17 +152,34 @@ func permanent(format string, args ...any) error {
 
 // A transfer may take baseTimeout, plus one second for each slowestRate bytes.
 const (
-	baseTimeout  = 10 * time.Second
-	slowestRate  = 512 << 10
+	baseTimeout = 10 * time.Second
+	slowestRate = 512 << 10
+)
+
+// A store that needs longer than slowFailure to fail would occupy the workers that small events need.
+// Until it works again, only one caller at a time uses it, and the others fail immediately. The pause
+// after each failure keeps a Publish call from waiting again for each of its large messages.
+const (
+	slowFailure  = 250 * time.Millisecond
 	probeTimeout = 2 * time.Second
+	probePause   = 2 * time.Second
 )
 
 // call runs one request for size bytes. It returns nil, [payload.ErrNotFound], the cause of ctx, or an
 // [OutageError].
 func (c *Client) call(ctx context.Context, size int, request func(context.Context) error) error {
-	if failure := c.failure.Load(); failure != nil && !c.mayRetry(ctx, failure) {
-		return failure
+	if failure := c.failure.Load(); failure != nil && !failure.probeAt.IsZero() {
+		if time.Now().Before(failure.probeAt) || !c.probing.CompareAndSwap(false, true) {
+			return failure
+		}
+		defer c.probing.Store(false)
+		// A store that is too slow for the probe receives a real request once per minute.
+		if !c.responds(ctx) && time.Since(failure.at) <= time.Minute {
+			c.failure.CompareAndSwap(failure, &OutageError{failure.cause, failure.at, time.Now().Add(probePause)})
+			return failure
+		}
 	}
+	began := time.Now()
 	limited, cancel := context.WithTimeout(ctx, baseTimeout+time.Duration(size/slowestRate)*time.Second)
 	defer cancel()
 	switch err := request(limited); {
@@ -171,25 +189,22 @@ func (c *Client) call(ctx context.Context, size int, request func(context.Contex
 	case ctx.Err() != nil:
 		return context.Cause(ctx)
 	default:
-		failure := &OutageError{errtext.Clean(err), time.Now()}
+		failure := &OutageError{cause: errtext.Clean(err), at: time.Now()}
+		if failure.at.Sub(began) > slowFailure {
+			failure.probeAt = failure.at.Add(probePause)
+		}
 		c.failure.Store(failure)
 		return failure
 	}
 }
 
-// mayRetry probes a store that has failed. Only one caller waits for the probe, and only briefly, so that
-// a store that hangs does not occupy the workers that small events need. Any response counts, because
-// a producer may lack the privilege to read. A store that is too slow for the probe gets a real request
-// once per minute.
-func (c *Client) mayRetry(ctx context.Context, failure *OutageError) bool {
-	if !c.probing.CompareAndSwap(false, true) {
-		return false
-	}
-	defer c.probing.Store(false)
+// responds probes the store. An error counts as a response, because a producer may lack the privilege
+// to read.
+func (c *Client) responds(ctx context.Context) bool {
 	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
 	_, _ = c.store.Bucket.Get(ctx, namePrefix+"probe", 1)
-	return ctx.Err() == nil || time.Since(failure.at) > time.Minute
+	return ctx.Err() == nil
 }
 
 // Ping returns nil if the bucket can be listed.
