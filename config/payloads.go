@@ -94,7 +94,7 @@ func (x *examination) payloads(ctx context.Context) {
 		return
 	}
 	for _, b := range c.brokers() {
-		if caps := b.settings().Capabilities(); caps.Durable && (caps.InDatabase || caps.PlainPubSub) {
+		if b.settings().KeepsUnread() {
 			x.warn(fmt.Sprintf("objects are never deleted, because %s may keep unread messages without a time limit", b.Name),
 				"set retention to more than the longest time that a consumer may be behind", "payloads")
 		}

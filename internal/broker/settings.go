@@ -35,6 +35,15 @@ func (s Settings) Capabilities() transport.Capabilities {
 	return transport.Capabilities{Name: s.given.Scheme(), Durable: true}
 }
 
+// KeepsUnread reports whether the broker is known to keep a message until it is read, without a time limit.
+func (s Settings) KeepsUnread() bool {
+	if k, ok := s.given.(interface{ KeepsUnread() bool }); ok {
+		return k.KeepsUnread()
+	}
+	caps := s.Capabilities()
+	return caps.Durable && (caps.InDatabase || caps.PlainPubSub)
+}
+
 // Locate implements [transport.Locator].
 func (s Settings) Locate(topic, group string) string {
 	if l, ok := s.given.(transport.Locator); ok {

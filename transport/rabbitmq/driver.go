@@ -92,6 +92,10 @@ func (s *Settings) Capabilities() transport.Capabilities {
 	}
 }
 
+// KeepsUnread reports whether queues keep messages without a time limit, which is the case unless
+// Retention is set. seambus check then warns that the objects in a payload store are never deleted.
+func (s *Settings) KeepsUnread() bool { return s.Retention == 0 }
+
 // Locate returns the queue of a group.
 func (s *Settings) Locate(topic, group string) string { return "queue " + s.queue(topic, group) }
 

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/seambus/seambus/config"
+	"github.com/seambus/seambus/internal/broker"
 	"github.com/seambus/seambus/transport"
 )
 
@@ -134,6 +135,16 @@ func TestStandardURLReachesItsVirtualHost(t *testing.T) {
 		}
 		if (err == nil) != works {
 			t.Errorf("%s: %v", path, err)
+		}
+	}
+}
+
+func TestQueuesKeepUnreadMessagesUnlessRetentionIsSet(t *testing.T) {
+	t.Parallel()
+	for url, want := range map[string]bool{"rabbitmq://mq:5672": true, "rabbitmq://mq:5672?retention=14d": false} {
+		s, err := parse(url)
+		if err != nil || broker.SettingsOf(s).KeepsUnread() != want {
+			t.Errorf("%s: want KeepsUnread to be %t; the error is %v", url, want, err)
 		}
 	}
 }
