@@ -199,6 +199,25 @@ func TestStoreOutageDelaysOnlyTheKeysOfLargeEvents(t *testing.T) {
 	}
 }
 
+func TestStoreOutageUsesUpNoAttempts(t *testing.T) {
+	withBucket(t, func(t *testing.T, k *bustest.Kit, b *flakyBucket) {
+		b.noGets.Store(true)
+		var calls atomic.Int64
+		bus.Handle(k.Bus(), scans, "archive", func(context.Context, scanned) error {
+			if calls.Add(1) == 1 {
+				return errors.New("conflict")
+			}
+			return nil
+		})
+		k.Start()
+		k.Publish(scans, large("a1"))
+		await.Virtual(10 * time.Minute) // far more deliveries than the retry limit
+		b.noGets.Store(false)
+		await.Virtual(time.Minute)
+		k.Handled().WantIDs("a1")
+	})
+}
+
 func TestEventsInTheInboxOutliveTheirObjects(t *testing.T) {
 	withBucket(t, func(t *testing.T, k *bustest.Kit, b *flakyBucket) {
 		var fixed atomic.Bool
