@@ -71,6 +71,34 @@ func TestOutageOfOneBrokerDoesNotDelayTheOther(t *testing.T) {
 	})
 }
 
+// insertPending writes a row without waking the relay, as another process does. Its key is the first letter of id.
+func insertPending(t *testing.T, db *sql.DB, seq int, topic, id string) {
+	t.Helper()
+	execute(t, db, fmt.Sprintf(`INSERT INTO seambus_outbox (seq, event_id, topic, type, partition_key, payload, metadata)
+VALUES (%d, '%s', '%s', 'note.taken', '%.1s', '{}', '')`, seq, id, topic, id))
+}
+
+func TestRelayPollsForOneBrokerWhileItDrainsTheBacklogOfAnother(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		db, first, second := openDB(t), newFake(), newFake()
+		first.onCall = func(context.Context, string, []*message.Message) error {
+			await.Work(50 * time.Millisecond)
+			return nil
+		}
+		box := newBox(t, db, twoBrokers(t, first, second), outbox.WithInFlight(2))
+		record(t, box, keyed("a", 150)...)
+		start(t, t.Context(), box)
+		await.Virtual(500 * time.Millisecond)
+		began := time.Now()
+		insertPending(t, db, 1000, "urgent", "b-1")
+		awaitSent(t, second, func(ids []string) bool { return len(ids) == 1 })
+		if wait := time.Since(began); wait > 250*time.Millisecond {
+			t.Errorf("the event waited for %v, want at most one poll interval", wait)
+		}
+	})
+}
+
 // Two transactions of one key commit after the relay has read a later row.
 func TestHealthyBrokerReadsBehindTheBacklogOfTheOther(t *testing.T) {
 	t.Parallel()
@@ -94,17 +122,13 @@ func TestHealthyBrokerReadsBehindTheBacklogOfTheOther(t *testing.T) {
 			record(t, box, keyed("a", 20)...)
 			start(t, t.Context(), box)
 			await.Virtual(time.Second)
-			insert := func(seq int, id string) {
-				execute(t, db, fmt.Sprintf(`INSERT INTO seambus_outbox (seq, event_id, topic, type, partition_key, payload, metadata)
-VALUES (%d, '%s', 'urgent', 'note.taken', '%.1s', '{}', '')`, seq, id, id))
-			}
 			scans.Store(0)
-			insert(40, "b-1")
+			insertPending(t, db, 40, "urgent", "b-1")
 			second.awaitVirtual(t, 1)
 			synctest.Wait()
-			insert(30, "c-1")
-			insert(35, "c-2")
-			insert(41, "c-3")
+			insertPending(t, db, 30, "urgent", "c-1")
+			insertPending(t, db, 35, "urgent", "c-2")
+			insertPending(t, db, 41, "urgent", "c-3")
 			second.awaitVirtual(t, 4)
 			wantOrder(t, perKey(second.all())["c"], "c", 3)
 			if n := scans.Load(); n > 0 {

@@ -141,3 +141,25 @@ func leaveKeysToAnother(t *testing.T, failsAfter time.Duration) {
 		}
 	})
 }
+
+// The last free slot in memory is reserved for pending rows during a poll, so the poll must end.
+func TestHeldRowThatIsDueDuringAPollIsPublished(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		db, fails := openFailing(t)
+		watched := sql.OpenDB(fails)
+		t.Cleanup(func() { check(t, watched.Close()) })
+		f := newFake()
+		box := newBox(t, watched, f, outbox.WithInFlight(1))
+		record(t, box, keyed("a", 1)...)
+		execute(t, db, "UPDATE seambus_outbox SET state = 1")
+		const limit = 200
+		var statements atomic.Int32
+		fails.when(func(string) bool { return statements.Add(1) == limit }) // the backoff ends a busy loop
+		start(t, t.Context(), box)
+		f.awaitVirtual(t, 1)
+		if statements.Load() >= limit {
+			t.Errorf("the relay ran at least %d statements for one event", limit)
+		}
+	})
+}

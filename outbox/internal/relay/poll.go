@@ -43,7 +43,7 @@ func (p *poller) plan(now time.Time, active, polled, alone bool) time.Time {
 	default:
 		p.interval = min(p.interval, p.longestPoll(alone))
 	}
-	if active || polled {
+	if polled { // not after any read: a pipeline with a backlog would postpone the polls of the others
 		p.at = now.Add(p.interval)
 	}
 	// The interval may have become shorter since the last poll, for example because a second relay has started.
