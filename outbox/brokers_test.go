@@ -6,6 +6,8 @@ import (
 	"database/sql/driver"
 	"errors"
 	"fmt"
+	"math"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -96,6 +98,39 @@ func TestRelayPollsForOneBrokerWhileItDrainsTheBacklogOfAnother(t *testing.T) {
 		if wait := time.Since(began); wait > 250*time.Millisecond {
 			t.Errorf("the event waited for %v, want at most one poll interval", wait)
 		}
+	})
+}
+
+// The backlog spans millions of sequence numbers, and a read that scans all of them times out.
+func TestRelayStartsBehindABacklogThatOneStatementCannotScan(t *testing.T) {
+	t.Parallel()
+	dialecttest.EachServer(t, func(t *testing.T, d dialecttest.Database) {
+		d.Migrated(t, dialect.SetOutbox)
+		synctest.Test(t, func(t *testing.T) {
+			var down atomic.Bool
+			down.Store(true)
+			db := d.Hooked(t, dialecttest.Hooks{Before: func(_ context.Context, text string, args []driver.NamedValue) error {
+				has := func(n int64) bool {
+					return slices.ContainsFunc(args, func(arg driver.NamedValue) bool { return arg.Value == n })
+				}
+				unbounded := !strings.Contains(text, "seq <=") || has(math.MaxInt64)
+				if strings.Contains(text, "coalesce(topic IN") && unbounded && has(0) {
+					return dialect.ErrNoAnswer
+				}
+				return nil
+			}})
+			second := newFake()
+			box := newBox(t, db, twoBrokers(t, timingOut(&down, 0), second), outbox.WithLeaseTTL(longLease))
+			for i := 1; i <= 4; i++ {
+				insertPending(t, db, i*1_000_000, notes.Name(), fmt.Sprint("a-", i))
+			}
+			insertPending(t, db, 2_000_001, "urgent", "b-1")
+			insertPending(t, db, 3_500_000, "urgent", "b-2")
+			insertPending(t, db, 4_000_001, "urgent", "b-3")
+			start(t, t.Context(), box)
+			await.Virtual(time.Second)
+			wantOrder(t, perKey(second.all())["b"], "b", 3)
+		})
 	})
 }
 

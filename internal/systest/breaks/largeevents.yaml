@@ -37,8 +37,8 @@
 
 - promise: The relay reads a large payload once.
   file: outbox/internal/relay/cursor.go
-  old: 'small := c.rowBytes < largeRow'
-  new: 'small := true'
+  old: 'single := c.rowBytes < largeRow'
+  new: 'single := true'
   package: outbox
   test: TestRelayDoesNotReadTheLargePayloadsInFlightAgain
 
