@@ -66,8 +66,8 @@
 
 - promise: A hint wakes only the relay that has its ranges.
   file: outbox/internal/relay/poll.go
-  old: 'case p.mayOwn(store.Mask(h.Parts)):'
-  new: 'case p.mayOwn(store.Mask(h.Parts)) || true:'
+  old: 'case p.notifier.mayOwn(store.Mask(h.Parts)):'
+  new: 'case p.notifier.mayOwn(store.Mask(h.Parts)) || true:'
   package: outbox/internal/relay
   test: TestHintWakesOnlyTheOwnerOfItsRanges
 

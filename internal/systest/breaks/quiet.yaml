@@ -48,8 +48,8 @@
 
 - promise: The relay does not poll for the rows of a batch.
   file: outbox/internal/relay/wake.go
-  old: 'batch || !r.mayOwn(ranges)'
-  new: 'batch && !r.mayOwn(ranges)'
+  old: 'batch || !n.mayOwn(ranges)'
+  new: 'batch && !n.mayOwn(ranges)'
   package: outbox
   test: TestRelayReadsOnceForEachSend
   level: all

@@ -11,7 +11,9 @@ import (
 // balancer notices that a few keys or a slow topic have taken the room, and makes room for the others.
 // The rules are in backlog.go.
 type balancer struct {
-	*session
+	cfg     *Config
+	tasks   *tasks
+	durable bool // the transport stores the messages that it accepts
 
 	leases   *leases
 	inFlight *inFlight
@@ -75,7 +77,7 @@ func (b *balancer) rebalance(ctx context.Context, now time.Time) {
 	}
 	s.wanted, s.running = false, true
 	mask := b.leases.mask()
-	b.inBackground(func() func() {
+	b.tasks.start(func() func() {
 		began := time.Now()
 		other, err := b.reader.rows.LastPendingExcept(ctx, mask, c.Except)
 		took := time.Since(began)
@@ -112,7 +114,7 @@ func (b *balancer) crowd() (c crowd) {
 		}
 		total++
 		// If many rows only wait for their marks, the database is the limit, and more writes would not help.
-		onlyUnmarked := it.sent && (b.caps.Durable || it.acked) && len(b.inFlight.rows) > markBatch
+		onlyUnmarked := it.sent && (b.durable || it.acked) && len(b.inFlight.rows) > markBatch
 		if !onlyUnmarked && b.leases.current(it) {
 			byKey[keyOf(it.row)]++
 		}

@@ -41,8 +41,8 @@ type outage struct {
 	failed map[string]bool      // topics whose probes have failed
 }
 
-func newBreaker(s *session, name string) *breaker {
-	b := &breaker{log: s.log, transport: s.transport, count: &s.count, firstDelay: min(s.cfg.InitialBackoff, maxProbeInterval)}
+func (r *runner) newBreaker(name string) *breaker {
+	b := &breaker{log: r.log, transport: r.transport, count: &r.count, firstDelay: min(r.cfg.InitialBackoff, maxProbeInterval)}
 	if name != "" {
 		b.log = b.log.With("transport", name)
 	}

@@ -35,8 +35,8 @@ type dbRetry struct {
 	attempts int
 }
 
-func (c *session) newDBRetry(watch *stall.Watch, failure string) dbRetry {
-	return dbRetry{probe: c.database, conns: dbpool.Of(c.cfg.DB).Connections(), log: c.log, stall: watch, failure: failure}
+func (r *runner) newDBRetry(watch *stall.Watch, failure string) dbRetry {
+	return dbRetry{probe: r.database, conns: dbpool.Of(r.cfg.DB).Connections(), log: r.log, stall: watch, failure: failure}
 }
 
 // failed logs err and returns how long to wait.

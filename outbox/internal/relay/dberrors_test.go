@@ -27,11 +27,11 @@ func TestTimeoutInAFullPoolNamesThePool(t *testing.T) {
 	for size, want := range map[int]int{1: 2, 2: 0} {
 		db.SetMaxOpenConns(size)
 		var log strings.Builder
-		r := &session{Relay: &Relay{cfg: Config{DB: db}, transport: inDatabase}, log: slog.New(slog.NewTextHandler(&log, nil))}
+		r := &runner{Relay: &Relay{cfg: Config{DB: db}, transport: inDatabase}, log: slog.New(slog.NewTextHandler(&log, nil))}
 		timeout := dbpool.NoAnswer(dbpool.Patience, context.DeadlineExceeded)
 		retry := r.newDBRetry(&r.stalls.rounds, "outbox could not be read")
 		retry.failed(timeout)
-		newBreaker(r, "").logPause(timeout)
+		r.newBreaker("").logPause(timeout)
 		if strings.Count(log.String(), "pool is full") != want || strings.Count(log.String(), "max_open") != want {
 			t.Errorf("with 1 of %d connections in use, the log is\n%s", size, &log)
 		}

@@ -2,7 +2,7 @@
 // Package outbox has the API and states the guarantees. Package outboxstore has the SQL.
 //
 // One goroutine runs the main loop and owns the state of all components. Publish calls and slow
-// statements run in the background, and return their results to the loop (session.go). Each broker
+// statements run in the background, and return their results to the loop (tasks.go). Each broker
 // has a pipeline:
 //
 //	table -> reader -> inFlight -> sender -> caller -> broker
@@ -36,7 +36,7 @@
 //
 // Polling and notifications:
 //
-//   - wake.go: which relays a commit wakes.
+//   - wake.go: the notifier decides which relays a commit wakes.
 //   - poll.go: how often an idle relay polls.
 //   - pace.go: how often it reads under load (a token bucket).
 //   - cursor.go: where a read begins, and how rows are found that commit late.

@@ -25,7 +25,8 @@ func newIdleRelay(t *testing.T) idleRelay {
 	if err != nil {
 		t.Fatal(err)
 	}
-	r := newRunner(&session{Relay: &Relay{store: s, created: time.Now()}}, nil, nil)
+	r := &runner{Relay: &Relay{store: s, notifier: notifier{created: time.Now()}}, tasks: new(tasks)}
+	r.connect(nil, nil)
 	r.scheduler.polledAt = r.created
 	return idleRelay{r, t, db}
 }

@@ -126,7 +126,7 @@ func (r *reader) nextHeld(ctx context.Context, k laneKey, b *blockedKey, p *page
 	}
 	empty := true
 	err := r.rows.Waiting(ctx, k.topic, k.key, b.taken, r.cfg.HoldKey, func(row *store.Row) bool {
-		due := retryAt(row, now, r.latestRetry(now))
+		due := retryAt(row, now, r.cfg.latestRetry(now))
 		switch {
 		case r.inFlight.rows[row.Seq] != nil: // already in flight
 			return true
@@ -160,7 +160,7 @@ func (r *reader) nextHeld(ctx context.Context, k laneKey, b *blockedKey, p *page
 
 // nextHeldKeyless is nextHeld for the rows without a key.
 func (r *reader) nextHeldKeyless(ctx context.Context, k laneKey, b *blockedKey, p *page, now time.Time) error {
-	rows := keylessRows{r.store, k.topic, r.leases.mask(), r.inFlight.rows, now, r.latestRetry(now)}
+	rows := keylessRows{r.store, k.topic, r.leases.mask(), r.inFlight.rows, now, r.cfg.latestRetry(now)}
 	awaits := b.backlog && r.readTo < r.inFlight.backlogs.awaited
 	atEnd, err := rows.next(ctx, b, p, !awaits)
 	if err != nil {
@@ -184,7 +184,7 @@ func (r *reader) nextHeldKeyless(ctx context.Context, k laneKey, b *blockedKey, 
 }
 
 // latestRetry returns a time that is later than any retry that a backoff can set.
-func (c *session) latestRetry(now time.Time) time.Time { return now.Add(2 * c.cfg.MaxBackoff) }
+func (c *Config) latestRetry(now time.Time) time.Time { return now.Add(2 * c.MaxBackoff) }
 
 // retryAt returns when a held row may be sent. If that time is later than any backoff allows, the
 // clock was set back, and the row may be sent now. This does not apply to rows without an attempt:

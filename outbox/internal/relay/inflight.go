@@ -15,13 +15,13 @@ type item struct {
 	sent  bool
 	acked bool // by every group, on a transport that is not durable
 
-	// backlog is true if the row's key is or was blocked, so that the row uses the room for such keys.
+	// backlog is true if the row's key is or was blocked, so that the row counts toward the limit for such keys.
 	backlog bool
 	// outdated is true if an operator may have changed the row since it was read.
 	outdated bool
 }
 
-// inFlight has the rows that were read and whose outcome is not written yet. The readers add rows, the
+// inFlight contains the rows that were read and whose outcome is not written yet. The readers add rows, the
 // sender takes them from their lanes, and the marker drops them. It runs no statement.
 type inFlight struct {
 	rows     map[int64]*item // by their numbers
@@ -86,7 +86,7 @@ func (f *inFlight) drop(it *item) {
 	}
 }
 
-// outdate follows a change of the leases, or of rows by an operator. tokens are the new fencing tokens.
+// outdate is called after the leases have changed, or an operator has changed rows. tokens are the new fencing tokens.
 func (f *inFlight) outdate(tokens map[int]int64) {
 	for _, it := range f.rows {
 		it.outdated = true

@@ -12,16 +12,16 @@ import (
 	store "github.com/seambus/seambus/internal/store/outboxstore"
 )
 
-// Published rows are marked in groups, because a commit costs far more than one more row in it. The
+// Published rows are marked in batches, because a commit costs far more than one more row in it. The
 // relay waits for markLinger, or until it has markBatch rows.
 const (
 	markLinger = 5 * time.Millisecond
 	markBatch  = 500
 )
 
-// On a server, rows that come one by one share a mark too: the relay marks only every markEvery. No
-// event waits for that. But each read passes the rows in flight, and after a crash they are sent
-// again. So only a few small rows wait that long.
+// On a database server, rows that arrive one at a time are batched too: the relay marks only every
+// markEvery. This adds no latency, but each read scans the unmarked rows, and a crash redelivers them.
+// So only a few small rows wait that long.
 const (
 	markEvery   = 50 * time.Millisecond
 	fewUnmarked = 10
@@ -30,7 +30,10 @@ const (
 
 // marker writes the outcome of each row to the database, and then drops the row.
 type marker struct {
-	*session
+	cfg   *Config
+	store *store.Store
+	tasks *tasks
+	count *counters
 
 	leases     *leases
 	inFlight   *inFlight
@@ -153,7 +156,7 @@ func (m *marker) write(ctx context.Context, now time.Time, all bool) error {
 // writeBatch returns the maximum number of rows that one statement marks or holds.
 func (m *marker) writeBatch() int { return max(markBatch, m.cfg.Batch) }
 
-// writeFailures writes the failed attempts. If the database refuses one row, the others are still
+// writeFailures writes the failed attempts. If the database rejects one row, the others are still
 // written. The key of the rejected row stays blocked, and the relay tries to write the row again
 // later.
 func (m *marker) writeFailures(ctx context.Context, now time.Time) {
@@ -182,7 +185,7 @@ func (m *marker) writeFailures(ctx context.Context, now time.Time) {
 }
 
 // writeSome writes failures of rows with the same lease. The character set of the database or the
-// connection may lack a character of an error text. Then writeSome writes the texts in ASCII.
+// connection may not support a character of an error text. Then writeSome writes the texts in ASCII.
 func (m *marker) writeSome(ctx context.Context, some []failure) error {
 	rows := make([]store.Failure, len(some))
 	for i, f := range some {
@@ -212,7 +215,7 @@ func (m *marker) startMarking(ctx context.Context) {
 	some, rest := sameLease(m.marks[:n], func(it *item) fence { return it.lease })
 	m.marks, m.marking = append(rest, m.marks[n:]...), true
 	remove := m.retentions.longest() == 0
-	m.inBackground(func() func() {
+	m.tasks.start(func() func() {
 		n, err := m.store.Marks.Mark(ctx, some[0].lease.token, some[0].lease.from.Server(), seqsOf(some), remove)
 		return func() { m.marked(ctx, some, n, err) }
 	})
@@ -234,13 +237,13 @@ func (m *marker) marked(ctx context.Context, items []*item, n int64, err error) 
 	}
 	m.count.published.Add(n)
 	m.sweeper.newRows = m.sweeper.newRows || n > 0
-	if lost := int64(len(items)) - n; lost > 0 { // another relay has taken the lease, or the server is another one
+	if lost := int64(len(items)) - n; lost > 0 { // another relay has taken the lease, or the database has failed over
 		m.count.lost.Add(lost)
 		m.leases.until = time.Time{}
 		m.reader.rewind()
 	}
 	if err := crash.At(ctx, crash.Marked); err != nil {
-		m.die(err)
+		m.tasks.die(err)
 	}
 }
 

@@ -62,7 +62,7 @@ func (r *reader) searchOtherTopic(ctx context.Context) {
 	}
 	s.running, s.stale = true, false
 	floor, mask := r.floor.ofReads(), r.leases.mask()
-	r.inBackground(func() func() {
+	r.tasks.start(func() func() {
 		began := time.Now()
 		seqs, _ := r.rows.Of(others).PendingNumbers(ctx, floor, 0, math.MaxInt64, mask, 1) // the loop reports database errors
 		took := time.Since(began)

@@ -139,7 +139,7 @@ func (r *runner) reloadBlockedKeys(ctx context.Context, now time.Time, tokens ma
 		p.reader.dropUnsent()
 		p.inFlight.outdate(tokens)
 		own := slices.DeleteFunc(slices.Clone(found), func(k store.BlockedKey) bool { return !p.topics.Matches(k.Topic) })
-		p.inFlight.blocked.learn(own, now, r.latestRetry(now))
+		p.inFlight.blocked.learn(own, now, r.cfg.latestRetry(now))
 	}
 	return nil
 }

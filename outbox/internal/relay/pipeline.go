@@ -67,26 +67,35 @@ func (d destination) inDatabase() bool {
 
 // newPipeline connects the components of a destination with those that all pipelines share.
 func (r *runner) newPipeline(to destination, publisher message.Publisher) *pipeline {
-	s, rows := r.session, r.store.Unpublished.Of(to.topics)
-	p := &pipeline{destination: to, inFlight: newInFlight(), breaker: newBreaker(s, to.name)}
+	cfg, durable, rows := &r.cfg, r.caps.Durable, r.store.Unpublished.Of(to.topics)
+	p := &pipeline{destination: to, inFlight: newInFlight(), breaker: r.newBreaker(to.name)}
 	p.reader = &reader{
-		session: s, rows: rows, leases: r.leases, inFlight: p.inFlight, floor: r.floor,
+		cfg: cfg, store: r.store, tasks: r.tasks, durable: durable,
+		rows: rows, leases: r.leases, inFlight: p.inFlight, floor: r.floor,
 		pace: r.pace, poller: r.poller, breaker: p.breaker, subscriptions: r.subscriptions,
 		cursor: &cursor{
-			store: s.store, rows: rows, topics: to.topics, batch: s.cfg.Batch,
+			store: r.store, rows: rows, topics: to.topics, batch: cfg.Batch,
 			lease: &r.leases.lease, inFlight: p.inFlight.rows, floor: r.floor, pace: r.pace,
 		},
 	}
-	p.balancer = &balancer{session: s, leases: r.leases, inFlight: p.inFlight, reader: p.reader, breaker: p.breaker}
+	p.balancer = &balancer{
+		cfg: cfg, tasks: r.tasks, durable: durable,
+		leases: r.leases, inFlight: p.inFlight, reader: p.reader, breaker: p.breaker,
+	}
 	p.marker = &marker{
-		session: s, leases: r.leases, inFlight: p.inFlight, reader: p.reader, sweeper: r.sweeper, retentions: r.leases.retentions,
-		markRetry:    s.newDBRetry(&s.stalls.marks, "outbox rows could not be marked"),
-		failureRetry: s.newDBRetry(&s.stalls.failures, "failed outbox rows could not be written"),
+		cfg: cfg, store: r.store, tasks: r.tasks, count: &r.count,
+		leases: r.leases, inFlight: p.inFlight, reader: p.reader, sweeper: r.sweeper, retentions: r.leases.retentions,
+		markRetry:    r.newDBRetry(&r.stalls.marks, "outbox rows could not be marked"),
+		failureRetry: r.newDBRetry(&r.stalls.failures, "failed outbox rows could not be written"),
 		acks:         acks{arrived: r.acked},
 	}
 	p.sender = &sender{
-		session: s, leases: r.leases, inFlight: p.inFlight, breaker: p.breaker, marker: p.marker,
-		caller: &caller{Relay: s.Relay, publisher: publisher, acks: &p.marker.acks},
+		cfg: cfg, log: r.log, tasks: r.tasks, count: &r.count, failing: &r.failing, durable: durable,
+		leases: r.leases, inFlight: p.inFlight, breaker: p.breaker, marker: p.marker,
+		caller: &caller{
+			transport: r.transport, caps: r.caps, publisher: publisher, payloads: cfg.Payloads, store: r.store,
+			logger: r.logger, spans: r.spans, meters: r.meters, count: &r.count, acks: &p.marker.acks,
+		},
 		topics: make(topicCalls), inDatabase: to.inDatabase(),
 	}
 	return p
@@ -97,10 +106,10 @@ func (p *pipeline) expectRows() {
 	p.reader.unread, p.reader.cursor.scanBehind, p.balancer.search.wanted = true, true, true
 }
 
-// canRead reports whether there may be pending rows, and there is room for them.
+// canRead reports whether there may be pending rows, and capacity to read them.
 func (p *pipeline) canRead() bool { return p.reader.unread && p.reader.hasCapacity() }
 
-// hasBacklog reports whether pending rows accumulate in the table.
+// hasBacklog reports whether pending rows may be accumulating in the table.
 func (p *pipeline) hasBacklog() bool {
 	return p.reader.unread && (p.reader.more || !p.reader.hasCapacity())
 }

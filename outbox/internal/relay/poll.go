@@ -20,7 +20,9 @@ const (
 
 // poller decides when the relay looks for rows although nothing has woken it.
 type poller struct {
-	*Relay
+	cfg      *Config
+	store    *store.Store
+	notifier *notifier
 
 	interval time.Duration // between polls while nothing wakes the relay
 	at       time.Time     // of the next poll
@@ -48,7 +50,7 @@ func (p *poller) plan(now time.Time, active, polled, alone bool) time.Time {
 	}
 	// The interval may have become shorter since the last poll, for example because a second relay has started.
 	p.at = earliest(p.at, now.Add(p.interval))
-	if p.burstUntil.Load() > int64(now.Sub(p.created)) { // a transaction may commit without waking the relay
+	if p.notifier.burstUntil.Load() > int64(now.Sub(p.notifier.created)) { // a transaction may commit without waking the relay
 		p.at = earliest(p.at, now.Add(burstEvery))
 	}
 	if now.Before(p.expectUntil) {
@@ -73,12 +75,12 @@ func (p *poller) longestPoll(alone bool) time.Duration {
 func (p *poller) onNotification(h hint.Hint) {
 	switch {
 	case h.Parts == hint.Anything: // from an operator, or a relay that has released ranges
-		p.Changed()
+		p.notifier.Changed()
 	case h.Parts == polling:
-		p.quietUntil.Store(int64(time.Since(p.created) + quietFor))
-	case p.mayOwn(store.Mask(h.Parts)):
+		p.notifier.quietUntil.Store(int64(time.Since(p.notifier.created) + quietFor))
+	case p.notifier.mayOwn(store.Mask(h.Parts)):
 		p.notified.Store(true)
-		p.Wake()
+		p.notifier.Wake()
 	}
 }
 
@@ -91,7 +93,7 @@ func (p *poller) expectMore(now time.Time, rows int, readAt time.Time) {
 	}
 	if p.notified.Swap(false) || now.Before(p.expectUntil) {
 		p.expectUntil = now.Add(quietFor + quietFor/3)
-		if store.Mask(p.owned.Load()) == allRanges {
+		if store.Mask(p.notifier.owned.Load()) == allRanges {
 			p.cfg.Hints.Send(hint.Hint{Parts: polling})
 		}
 	}

@@ -2,6 +2,8 @@ package relay
 
 import (
 	"context"
+	"log/slog"
+	"sync"
 	"time"
 )
 
@@ -11,7 +13,12 @@ const publishBatch = 64
 
 // sender starts Publish calls for the rows in the lanes, and acts on their results.
 type sender struct {
-	*session
+	cfg     *Config
+	log     *slog.Logger
+	tasks   *tasks
+	count   *counters
+	failing *sync.Map // of the [Relay]
+	durable bool      // the transport stores the messages that it accepts
 
 	leases   *leases
 	inFlight *inFlight
@@ -21,7 +28,7 @@ type sender struct {
 
 	inDatabase bool // the broker is a database, which may lose accepted messages in a failover
 	topics     topicCalls
-	warned     time.Time // of an unavailable topic
+	warned     time.Time // when an unavailable topic was last logged
 }
 
 // publishReady starts Publish calls for the rows in the lanes. While the circuit breaker is open,
@@ -56,9 +63,9 @@ func (s *sender) startCall(ctx context.Context, c class, size int, now time.Time
 	}
 	refusal, done := s.topics.begin(c.topic, now), func() {}
 	if probe {
-		ctx, done = s.untilStop(ctx) // it will probably time out, and must not delay the handover of other brokers
+		ctx, done = s.tasks.untilStop(ctx) // it will probably time out, and must not delay the handover of other brokers
 	}
-	s.inBackground(func() func() {
+	s.tasks.start(func() func() {
 		if refusal != nil {
 			refuse(batch, refusal)
 		} else {

@@ -52,8 +52,8 @@ func (r *runner) checkBrokers() {
 			continue
 		}
 		p.reach.running = true
-		r.inBackground(func() func() {
-			ctx, cancel := context.WithTimeout(r.stopping, broker.Patience)
+		r.tasks.start(func() func() {
+			ctx, cancel := context.WithTimeout(r.tasks.stopping, broker.Patience)
 			defer cancel()
 			err := broker.Together(p.brokers, func(t broker.Transport) error { return t.Ping(ctx) })
 			return func() { p.reach = reachability{checked: true, failed: isOutage(err)} }

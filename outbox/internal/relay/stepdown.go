@@ -20,7 +20,7 @@ func (p *pipeline) lost() bool { return p.breaker.openFor(time.Now(), p.sender.c
 
 // awaitsAcks reports whether a non-durable transport has accepted rows that a group has not acknowledged.
 func (p *pipeline) awaitsAcks() bool {
-	return !p.sender.caps.Durable && p.inFlight.anyRow(func(it *item) bool { return it.sent && !it.acked })
+	return !p.sender.durable && p.inFlight.anyRow(func(it *item) bool { return it.sent && !it.acked })
 }
 
 // mustStepDown reports whether the relay has lost a broker that another relay can reach.

@@ -4,14 +4,27 @@ import (
 	"cmp"
 	"reflect"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/seambus/seambus/internal/db/hint"
 	store "github.com/seambus/seambus/internal/store/outboxstore"
 )
 
-// A commit wakes the relays that have the ranges of its rows: this one directly, and others by a notification. If
-// a range has just moved, its new owner reads anyway. Polls find what is left.
+// notifier wakes the relays that own the ranges of committed rows: this one directly, and others with a
+// notification. If a range has just moved, its new owner reads anyway, and polls find any remaining rows.
+// It is safe for concurrent use.
+type notifier struct {
+	hints   *hint.Channel // see [Config.Hints]
+	created time.Time
+	wake    chan struct{} // the main loop receives from it
+	commits commits
+
+	owned      atomic.Int64 // the store.Mask of the ranges that this relay reads
+	burstUntil atomic.Int64 // a duration since created; see ExpectCommit
+	quietUntil atomic.Int64 // the same; until then the active relay polls and needs no notifications
+	changesDue atomic.Bool  // see Changed
+}
 
 // RangesOf returns the ranges of rows.
 func RangesOf(rows []store.Row) (ranges store.Mask) {
@@ -28,74 +41,74 @@ const (
 )
 
 // Began notes a transaction whose end the library reports with [Relay.Ended].
-func (r *Relay) Began(tx any) { r.commits.begin(tx) }
+func (n *notifier) Began(tx any) { n.commits.begin(tx) }
 
 // Writes notes rows of tx, and returns true, if [Relay.Began] was called for it.
-func (r *Relay) Writes(tx any, ranges store.Mask) bool { return r.commits.write(tx, ranges) }
+func (n *notifier) Writes(tx any, ranges store.Mask) bool { return n.commits.write(tx, ranges) }
 
 // ExpectCommit notes rows in a transaction that the program commits itself. It may not call
 // [Relay.Committed] then, so the relay polls often for a short time. That would not help with a batch,
 // which is not even sent yet.
-func (r *Relay) ExpectCommit(tx any, ranges store.Mask) {
-	if r.cfg.Hints != nil {
-		r.commits.expect(time.Now(), tx, ranges)
+func (n *notifier) ExpectCommit(tx any, ranges store.Mask) {
+	if n.hints != nil {
+		n.commits.expect(time.Now(), tx, ranges)
 	}
-	if _, batch := tx.(store.Queue); batch || !r.mayOwn(ranges) {
+	if _, batch := tx.(store.Queue); batch || !n.mayOwn(ranges) {
 		return
 	}
-	now := time.Since(r.created)
-	previous := r.burstUntil.Swap(int64(now + burstFor))
+	now := time.Since(n.created)
+	previous := n.burstUntil.Swap(int64(now + burstFor))
 	if previous < int64(now) {
-		r.Wake() // the relay may sleep for longer than the burst lasts
+		n.Wake() // the relay may sleep for longer than the burst lasts
 	}
 }
 
 // Ended follows the end of a transaction of Began or ExpectCommit. If no row of it is known, a commit wakes
 // all relays: Record may have got a wrapper of tx, or the program has written rows itself.
-func (r *Relay) Ended(tx any, committed bool) {
-	if ranges := r.commits.end(tx); committed {
-		r.CommittedIn(cmp.Or(ranges, allRanges))
+func (n *notifier) Ended(tx any, committed bool) {
+	if ranges := n.commits.end(tx); committed {
+		n.CommittedIn(cmp.Or(ranges, allRanges))
 	}
 }
 
 // Committed follows the commit of a transaction that the caller cannot name. It never blocks.
-func (r *Relay) Committed() {
-	burst := r.burstUntil.Load()
-	ranges, last := r.commits.reported(time.Now())
+func (n *notifier) Committed() {
+	burst := n.burstUntil.Load()
+	ranges, last := n.commits.reported(time.Now())
 	if last {
-		r.burstUntil.CompareAndSwap(burst, 0)
+		n.burstUntil.CompareAndSwap(burst, 0)
 	}
-	r.CommittedIn(ranges)
+	n.CommittedIn(ranges)
 }
 
 // CommittedIn wakes the relays that have one of the ranges. It never blocks.
-func (r *Relay) CommittedIn(ranges store.Mask) {
-	if r.mayOwn(ranges) {
-		r.Wake()
+func (n *notifier) CommittedIn(ranges store.Mask) {
+	if n.mayOwn(ranges) {
+		n.Wake()
 	}
-	others := hint.Parts(ranges &^ store.Mask(r.owned.Load()))
-	if others == 0 || r.cfg.Hints == nil || r.quietUntil.Load() > int64(time.Since(r.created)) {
+	others := hint.Parts(ranges &^ store.Mask(n.owned.Load()))
+	if others == 0 || n.hints == nil || n.quietUntil.Load() > int64(time.Since(n.created)) {
 		return
 	}
-	r.cfg.Hints.SendWithin(r.commits.delay(time.Now()), hint.Hint{Parts: others})
+	n.hints.SendWithin(n.commits.delay(time.Now()), hint.Hint{Parts: others})
 }
 
 // mayOwn reports whether rows of these ranges may be for this relay. A relay without notifications always looks:
 // on SQLite its leases expire while it is idle.
-func (r *Relay) mayOwn(ranges store.Mask) bool {
-	return r.cfg.Hints == nil || ranges&store.Mask(r.owned.Load()) != 0
+func (n *notifier) mayOwn(ranges store.Mask) bool {
+	return n.hints == nil || ranges&store.Mask(n.owned.Load()) != 0
 }
 
 // Changed wakes this relay, and makes it ask for [store.Changes].
-func (r *Relay) Changed() {
-	r.changesDue.Store(true)
-	r.Wake()
+func (n *notifier) Changed() {
+	n.changesDue.Store(true)
+	n.Wake()
 }
 
 // Wake wakes only this relay.
-func (r *Relay) Wake() {
+func (n *notifier) Wake() {
 	select {
-	case r.wake <- struct{}{}:
+	case n.wake <- struct{}{}:
 	default:
 	}
 }
@@ -108,7 +121,7 @@ func (r *Relay) Wake() {
 type commits struct {
 	mu       sync.Mutex
 	open     map[any]store.Mask // see [Relay.Began]
-	expected map[any]store.Mask // since began; see [Relay.ExpectCommit]
+	expected map[any]store.Mask // since began; see [notifier.ExpectCommit]
 	began    time.Time
 	calls    int        // of Committed since began
 	older    store.Mask // of the transactions that were expected before began
@@ -218,4 +231,4 @@ func (c *commits) delay(now time.Time) time.Duration {
 }
 
 // announceRelease wakes the other relays, so that they take the ranges that this one has released.
-func (r *Relay) announceRelease() { r.cfg.Hints.Send(hint.Hint{Parts: hint.Anything}) }
+func (n *notifier) announceRelease() { n.hints.Send(hint.Hint{Parts: hint.Anything}) }

@@ -9,8 +9,8 @@ import (
 )
 
 // owner returns a relay with hints that has the ranges 0 and 1.
-func owner() *poller {
-	r := &poller{Relay: &Relay{cfg: Config{Hints: new(hint.Channel)}, wake: make(chan struct{}, 1), created: time.Now()}}
+func owner() *notifier {
+	r := &notifier{hints: new(hint.Channel), wake: make(chan struct{}, 1), created: time.Now()}
 	r.owned.Store(0b11)
 	return r
 }
@@ -21,7 +21,7 @@ func TestHintWakesOnlyTheOwnerOfItsRanges(t *testing.T) {
 		0b100: {}, polling: {}, 0b110: {wakes: true}, hint.AllParts: {wakes: true}, hint.Anything: {wakes: true, asks: true},
 	} {
 		r := owner()
-		r.onNotification(hint.Hint{Parts: parts})
+		(&poller{notifier: r}).onNotification(hint.Hint{Parts: parts})
 		if wakes, asks := len(r.wake) == 1, r.changesDue.Load(); wakes != want.wakes || asks != want.asks {
 			t.Errorf("parts %b: wakes %v and asks for changes %v, want %+v", parts, wakes, asks, want)
 		}

@@ -3,39 +3,35 @@ package relay
 import (
 	"cmp"
 	"context"
-	"log/slog"
 	"time"
 )
 
-// session is the state that all components share during one call of [Relay.Run]: the logger, and the
-// background tasks whose results the loop applies.
-type session struct {
-	*Relay // shared with other goroutines
+// tasks runs slow work in the background, and returns the results to the main loop. Only the loop
+// calls its methods.
+type tasks struct {
+	results chan func()
+	running int // goroutines whose results are not applied yet
 
-	log      *slog.Logger
 	stopping context.Context    // is canceled when the loop ends
 	kill     context.CancelFunc // ends the loop
 	killed   error              // a test killed the relay: nothing more is written
-
-	results    chan func() // from goroutines in the background
-	background int         // number of these goroutines
 }
 
-// inBackground runs work on a new goroutine. The loop then calls the function that work returns,
+// start runs work on a new goroutine. The loop then calls the function that work returns,
 // which may use the fields of the components.
-func (c *session) inBackground(work func() (result func())) {
-	c.background++
-	go func() { c.results <- work() }()
+func (t *tasks) start(work func() (result func())) {
+	t.running++
+	go func() { t.results <- work() }()
 }
 
 // apply calls result, and the other results that have arrived. Many calls may have ended during one
 // statement of the database.
-func (c *session) apply(result func()) {
+func (t *tasks) apply(result func()) {
 	for {
-		c.background--
+		t.running--
 		result()
 		select {
-		case result = <-c.results:
+		case result = <-t.results:
 		default:
 			return
 		}
@@ -43,16 +39,16 @@ func (c *session) apply(result func()) {
 }
 
 // untilStop returns a context that is canceled as soon as the loop ends, without a grace period.
-func (c *session) untilStop(ctx context.Context) (_ context.Context, done func()) {
+func (t *tasks) untilStop(ctx context.Context) (_ context.Context, done func()) {
 	ctx, cancel := context.WithCancel(ctx)
-	stop := context.AfterFunc(c.stopping, cancel)
+	stop := context.AfterFunc(t.stopping, cancel)
 	return ctx, func() { stop(); cancel() }
 }
 
 // die stops the relay as a killed process would stop.
-func (c *session) die(err error) {
-	c.killed = cmp.Or(c.killed, err)
-	c.kill()
+func (t *tasks) die(err error) {
+	t.killed = cmp.Or(t.killed, err)
+	t.kill()
 }
 
 // sleep waits for d. It returns an error if ctx is canceled.
