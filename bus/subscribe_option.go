@@ -188,10 +188,11 @@ func WithConcurrency(n int) SharedOption {
 //     10% of the limit, and new replicas wait. The rate can be lower still if a replica has crashed
 //     in the last ten minutes.
 //
-// Short bursts can exceed the limit. After an idle period, a replica may handle one extra event
-// plus 50 ms worth of events. After a database stall, the events that were waiting for the database
-// reach the handler together. This burst is at most one second's worth of events, or four events at
-// very low rates. A batch handler receives all the batches that were waiting.
+// Short bursts can exceed the limit. After an idle period, a replica may handle a burst of one
+// event plus 5% of the per-second limit, which is 6 events at a limit of 100. After a database
+// stall, the events that were waiting for the database reach the handler together. This burst is at
+// most one second's worth of events, or four events at very low rates. A batch handler receives all
+// the batches that were waiting.
 func WithRateLimit(perSecond float64) SharedOption {
 	return sharedOption{"bus.WithRateLimit", perSecond, func(s *shared) error {
 		if perSecond < 0 || math.IsNaN(perSecond) || math.IsInf(perSecond, 0) {

@@ -27,9 +27,10 @@ type cqrsNames struct {
 // that message's name. By default, Watermill's names contain the Go package and type, so do not
 // rename either.
 //
-// Events also include any headers set by a decorated marshaler, in which case each event is
-// marshaled twice. These headers are omitted, with a single warning to slog.Default, if the
-// marshaler fails, if its format differs from that of the topic's codec, or if the topic is
+// If you wrap Watermill's marshaler in your own type to add headers, outgoing events include those
+// headers too. To obtain them, Seambus calls your marshaler as well as the topic's codec, so each
+// event is marshaled twice. These headers are omitted, with a single warning to slog.Default, if
+// the marshaler fails, if its format differs from that of the topic's codec, or if the topic is
 // encrypted.
 //
 // If marshaler is nil, WithCQRS returns t. It panics if a name is empty or duplicated, or if

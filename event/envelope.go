@@ -220,9 +220,10 @@ func WithSequence(msg *message.Message) (*Envelope, error) {
 // deduplicate it. Errors are logged, with any payload data quoted by wrapped encoding/json errors
 // redacted. Use [JSON.Unmarshal] to get errors that identify the field.
 //
-// A tombstone, which has neither a type nor a payload, has an unknown type unless the decoder
-// assigns one. bus.WithIgnoreUnknown and bus.OnAny therefore apply to it, even if the decoder
-// returns an error.
+// Tombstones, which have neither a type nor a payload, are an exception, because most decoders fail
+// on an empty payload. If the subscription uses bus.WithIgnoreUnknown or bus.OnAny, the decoder's
+// error is disregarded, and the tombstone is ignored or passed to OnAny as an event of unknown
+// type. To handle tombstones as a known type, assign that type in the decoder.
 //
 // If one of the decoder's dependencies is down, return [Unavailable], and the message waits where
 // it is.

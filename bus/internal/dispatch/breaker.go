@@ -149,7 +149,7 @@ func (b *breaker) healthErr() error {
 	case outage.Stopped:
 		return fmt.Errorf("outage since %s, events are waiting without using up their retries: %s", since, status.Reason)
 	case outage.Expired:
-		return fmt.Errorf("outage since %s, longer than the outage wait, so attempts count again: %s", since, status.Reason)
+		return fmt.Errorf("outage since %s has lasted longer than outage_wait (bus.WithOutageWait), so failures count toward the retry limit again: %s", since, status.Reason)
 	case outage.Slowed:
 		return errSlowed
 	case outage.Flowing:

@@ -23,15 +23,15 @@ func (r *replica) startProcessorWithInbox(ctx context.Context) error {
 	}
 	r.background(ctx, in.Run)
 
-	// Members of a group need a common strategy. The old replicas know only range, and the bus of
-	// step 3 knows only cooperative-sticky.
+	// Members of a group need a common rebalance strategy, so offer two: "range" for the old replicas,
+	// and "cooperative-sticky" for the bus that the third deployment introduces.
 	c := saramaConfig()
 	c.Version = sarama.V2_8_0_0
 	c.Consumer.Group.Rebalance.GroupStrategies = []sarama.BalanceStrategy{
 		sarama.NewBalanceStrategyCooperativeSticky(), sarama.NewBalanceStrategyRange(),
 	}
 	handle := func(ctx context.Context, e *RoomBooked) error { return r.addGuest(ctx, inbox.Tx(ctx), *e) }
-	// The ids are stored under the names that the bus will use, so they still count in step 3.
+	// Store the IDs under the names that the bus will use, so that it recognizes duplicates.
 	return r.runProcessor(ctx, c, handle, in.MiddlewareAs("bookings", "read-model"))
 }
 
