@@ -10,6 +10,7 @@ import (
 	"github.com/seambus/seambus/bus"
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/internal/consume"
+	"github.com/seambus/seambus/internal/events/eventid"
 	"github.com/seambus/seambus/internal/private"
 )
 
@@ -94,7 +95,8 @@ func (c *Client[Q, R]) roundTrip(ctx context.Context, request Q) (event.Event, e
 	replies := c.calls.add(id)
 	defer c.calls.remove(id)
 	withHeaders := event.WithHeader(event.WithHeader(ctx, idHeader, id), deadlineHeader, deadline)
-	if err := c.bus.Publish(withHeaders, c.method.requests, request); err != nil {
+	direct := eventid.With(withHeaders, func([]byte) string { return eventid.NewDirect() })
+	if err := c.bus.Publish(direct, c.method.requests, request); err != nil {
 		return nil, err
 	}
 	select {

@@ -13,6 +13,7 @@ import (
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/internal/broker"
 	"github.com/seambus/seambus/internal/db/dialect"
+	"github.com/seambus/seambus/internal/events/eventid"
 	"github.com/seambus/seambus/internal/events/header"
 	"github.com/seambus/seambus/internal/safetext/errtext"
 	"github.com/seambus/seambus/internal/store/inboxstore"
@@ -154,8 +155,8 @@ func awaitArrivals(ctx context.Context, waiting []*comparison, end func(*compari
 	}
 }
 
-// lags reports whether the broker is known to have messages for the group. Its count may be approximate,
-// so lags reads a zero three times. If the broker fails, lags notes a doubt.
+// lags reports whether the broker is known to have messages for the group that may come from an outbox.
+// Its count may be approximate, so lags reads a zero three times. If the broker fails, lags notes a doubt.
 func (c *comparison) lags(ctx context.Context) bool {
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()
@@ -165,8 +166,31 @@ func (c *comparison) lags(ctx context.Context) bool {
 			c.doubt("no given outbox has events of the topic, and the broker cannot tell whether it has some: " + errtext.Clean(err))
 		}
 		if err != nil || n > 0 {
-			return err == nil
+			return err == nil && c.waitsFromOutbox(ctx)
 		}
 	}
 	return false
+}
+
+// waitsFromOutbox reports whether a waiting message lacks the mark of [eventid.NewDirect]. If the
+// broker does not show its messages, it notes a doubt instead.
+func (c *comparison) waitsFromOutbox(ctx context.Context) (found bool) {
+	t := broker.Of(c.service.Transport).For(c.Topic)
+	if !t.Can(broker.Peek) {
+		c.doubt("no given outbox has events of the topic, and the broker does not show whether the waiting messages are rpc requests: " +
+			"also name the service that publishes it, or compare again when the group has caught up")
+		return false
+	}
+	ctx, stop := context.WithCancel(ctx)
+	defer stop()
+	err := t.Peek(ctx, c.Topic, c.Group, func(msg *message.Message) {
+		if !eventid.IsDirect(msg.Metadata[event.MetaID]) {
+			found = true
+			stop()
+		}
+	})
+	if err != nil && !found {
+		c.doubt("no given outbox has events of the topic, and the waiting messages cannot be read: " + errtext.Clean(err))
+	}
+	return found
 }

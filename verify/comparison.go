@@ -24,7 +24,7 @@ type comparison struct {
 	options *Options
 	order   *Order // nil unless the comparison is for a repair
 	opaque  bool   // the broker keeps messages, but does not show them
-	lagging bool   // the topic is quiet, but the broker has messages for the group
+	lagging bool   // the topic is quiet, but messages that may come from an outbox wait for the group
 	answer  answer
 	since   time.Time // [Options] Since, or shortly before the first suspect was recorded if that is earlier
 	arrived time.Time // when the group last got a suspect, or when the wait for them began

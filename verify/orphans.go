@@ -37,7 +37,7 @@ func (c *comparison) findOrphans(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		byHand, err := c.publishedByHand(ctx, page, recorded)
+		direct, err := c.publishedDirectly(ctx, page, recorded)
 		if err != nil {
 			return err
 		}
@@ -47,8 +47,10 @@ func (c *comparison) findOrphans(ctx context.Context) error {
 			case found && at.After(e.Handled): // a later event with the same id says nothing about the group
 			case found:
 				reached = at
-			case byHand[e.Identity]:
-			case !c.matched.Has(e.Seq) && !e.Past && !e.Handled.Before(c.options.Since) && !c.options.tooLate(e.Handled):
+			case c.matched.Has(e.Seq), e.Past, e.Handled.Before(c.options.Since), c.options.tooLate(e.Handled):
+			case direct[e.Identity]:
+				c.result.Direct++
+			default:
 				if err := c.judgeEffect(ctx, e, reached); err != nil {
 					return err
 				}
@@ -96,13 +98,13 @@ func (c *comparison) findEvents(ctx context.Context, page []inboxstore.Effect) (
 	return recorded, nil
 }
 
-// publishedByHand returns the events of a page that `seambus publish` has sent without an outbox.
-func (c *comparison) publishedByHand(ctx context.Context, page []inboxstore.Effect, recorded map[scan.Identity]time.Time) (map[scan.Identity]bool, error) {
+// publishedDirectly returns the rpc requests in a page, and the events that `seambus publish` has sent.
+func (c *comparison) publishedDirectly(ctx context.Context, page []inboxstore.Effect, recorded map[scan.Identity]time.Time) (map[scan.Identity]bool, error) {
 	found := make(map[scan.Identity]bool)
 	var others []scan.Identity
 	for i := range page {
 		e := page[i].Identity
-		if _, inOutbox := recorded[e]; eventid.IsManual(e.ID) {
+		if _, inOutbox := recorded[e]; eventid.IsDirect(e.ID) {
 			found[e] = true
 		} else if !inOutbox {
 			others = append(others, e)
@@ -153,7 +155,7 @@ func (c *comparison) doubtSource(ctx context.Context, e *inboxstore.Effect) (err
 	}
 	if e.Handled.After(likely.keptFrom()) {
 		c.doubt(fmt.Sprintf("the group also gets events from %q, which no given outbox has: also name that service, "+
-			"or, if it publishes without an outbox (Bus.Publish or rpc requests), select only the other topics", e.Source))
+			"or, if it publishes without an outbox (Bus.Publish), select only the other topics", e.Source))
 	}
 	return nil
 }
@@ -238,7 +240,8 @@ func (p *producer) ageOf(e *inboxstore.Effect) age {
 func (c *comparison) doubtProducers(ctx context.Context) (err error) {
 	var unexplained bool // the group has parked an event that no retention can have deleted
 	if c.quiet {
-		if unexplained, err = c.inbox.ParkedAfter(ctx, c.sides.keptFrom()); err != nil {
+		err = c.inbox.ParkedAfter(ctx, c.sides.keptFrom(), func(id string) { unexplained = unexplained || !eventid.IsDirect(id) })
+		if err != nil {
 			return err
 		}
 	}

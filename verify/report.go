@@ -67,6 +67,10 @@ type Group struct {
 	// InInbox counts the OnItsWay events that the inbox has stored, which no longer depend on the
 	// broker.
 	InInbox int64 `json:"in_inbox,omitempty"`
+	// Direct counts the applied events that never pass through an outbox: rpc requests, and events
+	// from `seambus publish`. They are not in Applied and do not change Status, because there is
+	// nothing to compare them with.
+	Direct int64 `json:"direct,omitempty"`
 	// Orphans counts applied events that their producer's outbox should still have, but does not.
 	Orphans int64 `json:"orphans"`
 	// Overtaken counts the missing events that can no longer be handled in order.

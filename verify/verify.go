@@ -30,6 +30,14 @@
 //     the broker does not report the age of its oldest waiting event, all earlier events of that
 //     type are unknown.
 //
+// # Events without an outbox
+//
+// Requests of package rpc and events from `seambus publish` never pass through an outbox, so they
+// can't be compared. They are recognized by their IDs, are counted separately ([Group].Direct), and
+// do not change the status. A lost request is noticed by its caller instead, whose call times out.
+// If the broker can't be inspected, a topic that no outbox contains is unknown while messages are
+// waiting, because they may be other events.
+//
 // # Expired events
 //
 // Events that the outbox has deleted can't be compared. The status is unknown if the group may have

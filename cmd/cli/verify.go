@@ -245,6 +245,9 @@ func (f *verifyFlags) print(out io.Writer, r *verify.Report) error {
 		if g.BeforeGroup > 0 {
 			sayf(out, "%s: %d before the group's time, because it started with new events\n", name, g.BeforeGroup)
 		}
+		if g.Direct > 0 {
+			sayf(out, "not checked: %s: rpc requests and events from `seambus publish`, which no outbox contains (%d handled)\n", name, g.Direct)
+		}
 		if !g.KeptFrom.IsZero() {
 			sayf(out, "not checked: %s: events from before %s, which the outbox or the inbox no longer retains\n", name, g.KeptFrom.Format(time.RFC3339))
 		}

@@ -3,6 +3,7 @@ package cli
 import (
 	"context"
 	"database/sql"
+	"fmt"
 	"net/http"
 	"regexp"
 	"strings"
@@ -10,6 +11,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/seambus/seambus/internal/events/eventid"
 	"github.com/seambus/seambus/internal/testkit/await"
 	"github.com/seambus/seambus/verify"
 )
@@ -49,6 +51,15 @@ func TestRepeatedComparisonsSeeALossAndItsRepair(t *testing.T) {
 	awaitMissing("1")
 	r.run("verify --repair --by ada --why test"+shopAndBilling, exitOK, "repaired 1")
 	awaitMissing("0")
+}
+
+func TestVerifyListsRequestsAsNotChecked(t *testing.T) {
+	t.Parallel()
+	r := newRunbook(t, "no section")
+	r.exec("billing", fmt.Sprintf(`INSERT INTO seambus_inbox (grp, source, event_id, topic, partition_key, handled_at)
+VALUES ('shipping', 'till', '%s', 'quotes', '', %d)`, eventid.NewDirect(), time.Now().UnixMicro()))
+	r.run("verify"+shopAndBilling, exitOK, "not checked: quotes/shipping: rpc requests", "(1 handled)")
+	r.run("metrics --verify-every 10m"+shopAndBilling, exitOK, "seambus_verify_unknown 0")
 }
 
 func TestVerifyLeavesOutRetiredGroupsAndNamesWhatWasSwept(t *testing.T) {

@@ -74,7 +74,7 @@ func (e *Events) Publish(ctx context.Context, t transport.Transport, audit func(
 		var chosen []string
 		for i := range batch {
 			if batch[i].id == "" {
-				batch[i].id = eventid.NewManual()
+				batch[i].id = eventid.NewDirect()
 			} else {
 				chosen = append(chosen, batch[i].id)
 			}

@@ -280,11 +280,11 @@ type Effect struct {
 	Past bool
 }
 
-// ParkedAfter reports whether the group has an event that was parked after a time, and is not discarded.
-func (s *GroupReader) ParkedAfter(ctx context.Context, t time.Time) (found bool, err error) {
-	err = s.tables.One(ctx, `SELECT true FROM seambus_parked`+inLists+` AND grp = $1 AND topic = $2 AND state <> 'discarded' AND parked_at > $3 LIMIT 1`,
-		[]any{s.Group, s.Topic, s.tables.Micros(t)}, &found)
-	return found, err
+// ParkedAfter passes to see the ID of each event that was parked after a time, and is not discarded.
+func (s *GroupReader) ParkedAfter(ctx context.Context, t time.Time, see func(id string)) error {
+	var id string
+	return s.tables.Each(ctx, `SELECT event_id FROM seambus_parked`+inLists+` AND grp = $1 AND topic = $2 AND state <> 'discarded' AND parked_at > $3`,
+		[]any{s.Group, s.Topic, s.tables.Micros(t)}, []any{&id}, func() { see(id) })
 }
 
 // Ids are numbered in the order of their times, unless a claim has waited or a clock was set back. So no
