@@ -53,7 +53,7 @@ func (r *hookRun) annotate(p *store.Parked, earlier []event.Failure) {
 		markHookDone(p) // again, because the history keeps only its newest entries
 	case r == nil:
 	case r.failure != nil:
-		p.Reason = column(p.Reason+"; dead-letter hook failed: "+errtext.Clean(r.failure), 4*longBytes)
+		p.Reason = column(p.Reason+"; "+store.HookFailed+": "+errtext.Clean(r.failure), 4*longBytes)
 	default:
 		markHookDone(p)
 		r.due = true

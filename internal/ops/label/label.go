@@ -28,6 +28,7 @@ var (
 		"unchecked":   "not fully checked",
 		"retrying":    "events waiting in the inbox",
 		"blocked":     "saga deadlines blocked",
+		"hooks":       "dead-letter hooks failed",
 		"unreachable": "cannot be checked",
 		"unverified":  "losses unknown",
 		"divided":     "shares its events with another service",

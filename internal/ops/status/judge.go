@@ -309,6 +309,9 @@ func (g *Group) addInbox(in *inbox.Activity) {
 	if in.Dead > 0 {
 		g.note(Critical, "dead", deadText(in, g.Parked))
 	}
+	if g.Parked.FailedHooks > 0 {
+		g.note(Warning, "hooks", hooksText(in, g.Parked.FailedHooks))
+	}
 	if g.Parked.Blocked > 0 {
 		g.note(Warning, "blocked", blockedText(&g.Parked))
 	}

@@ -32,6 +32,8 @@ type ParkedFacts struct {
 	CauseSince time.Time
 	// Example is the latest of them.
 	Example Example
+	// FailedHooks is the number of dead letters of any cause whose hook has failed.
+	FailedHooks int
 	// Behind is the number of events that wait behind the dead letters.
 	Behind int
 	// Blocked is the number of a saga's events that wait for dead letters with other keys or topics.
@@ -57,6 +59,9 @@ func (f *Facts) readParked(ctx context.Context, in *inbox.Inbox) error {
 		}
 		if err == nil && a.Dead > 0 {
 			p.Behind, err = inspector.BehindLetters(ctx, sub, inboxstore.MaxCause)
+		}
+		if err == nil && a.Dead > 0 {
+			p.FailedHooks, err = inspector.FailedHooks(ctx, sub)
 		}
 		if err == nil && a.Waiting > 0 && f.hasDeadLetters(a.Group) {
 			err = p.readBlocked(ctx, inspector, sub)
@@ -190,4 +195,17 @@ func deadText(in *inbox.Activity, p ParkedFacts) string {
 		text += " If their number is growing, pause the group and fix the cause first."
 	}
 	return text + " Redrive or discard the dead letters."
+}
+
+// hooksText describes the dead letters whose hook has failed.
+func hooksText(in *inbox.Activity, failed int) string {
+	count := fmt.Sprintf("%d events", failed)
+	switch {
+	case in.Partial:
+		count = fmt.Sprintf("%d or more events", failed)
+	case failed == 1:
+		count = "1 event"
+	}
+	return fmt.Sprintf("The dead-letter hook failed for %s, so its writes and follow-up events are missing. Fix the hook, and then "+
+		"run seambus deadletter redrive --error %q. If an event fails again, the hook runs again.", count, inboxstore.HookFailed)
 }

@@ -96,6 +96,49 @@ func TestNoProgressInTheInboxIsCriticalUnlessEventsWaitOnPurpose(t *testing.T) {
 	}
 }
 
+func TestFailedHooksAreReportedBesideALargerCause(t *testing.T) {
+	t.Parallel()
+	dialecttest.Each(t, func(t *testing.T, d dialecttest.Database) {
+		in, err := inbox.New(d.Migrated(t, dialect.SetInbox))
+		must(t, err)
+		tr, orders := memory.New(), event.NewTopic("orders", placed{})
+		defer tr.Close()
+		b, err := bus.New(tr, bus.WithInbox(in))
+		must(t, err)
+		bus.Handle(b, orders, "mail", func(_ context.Context, e placed) error {
+			if e.Key == "long" {
+				return bus.Permanent(errors.New(strings.Repeat("very ", 2000)))
+			}
+			return bus.Permanent(errors.New("no address"))
+		}, bus.OnDeadLetter(func(_ context.Context, e placed, _ error) error {
+			if len(e.Key) > 1 {
+				return errors.New("the registry is down")
+			}
+			return nil
+		}))
+		go b.Run(t.Context())
+		defer b.Shutdown(t.Context())
+		<-b.Ready()
+		problemsAfter := func(dead int, events ...event.Event) string {
+			must(t, b.Publish(t.Context(), orders, events...))
+			await.That(t, "the dead letters are stored", func() bool {
+				all, err := in.Parked(t.Context(), inbox.Filter{State: inbox.StateDead})
+				return err == nil && len(all) == dead
+			})
+			return fmt.Sprint(watchInbox(in).Look(t.Context()).Problems)
+		}
+		if got := problemsAfter(3, placed{"a"}, placed{"b"}, placed{"c"}); strings.Contains(got, "hook") {
+			t.Errorf("no hook has failed: %s", got)
+		}
+		got := problemsAfter(5, placed{"short"}, placed{"long"})
+		for _, want := range []string{"3 of them: no address.", "The dead-letter hook failed for 2 events", `--error "dead-letter hook failed"`} {
+			if !strings.Contains(got, want) {
+				t.Errorf("%q is missing in %s", want, got)
+			}
+		}
+	})
+}
+
 func TestParkedEventsAreExplainedOnEachDatabase(t *testing.T) {
 	t.Parallel()
 	dialecttest.Each(t, func(t *testing.T, d dialecttest.Database) {

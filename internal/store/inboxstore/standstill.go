@@ -117,3 +117,19 @@ func (in *Inspector) LargestCause(ctx context.Context, sub Subscription, limit i
 JOIN seambus_parked p ON p.seq = largest.seq`, sub.Group, sub.Topic, limit)
 	return e, n, dialect.Time(micros), err
 }
+
+// HookFailed is part of the reason of each dead letter whose hook has failed. Operators select these
+// dead letters by it, so it must not change.
+const HookFailed = "dead-letter hook failed"
+
+// hookSample limits how many of a group's dead letters [Inspector.FailedHooks] reads.
+const hookSample = 10 * MaxCause
+
+// FailedHooks counts a subscription's dead letters whose hook has failed.
+func (in *Inspector) FailedHooks(ctx context.Context, sub Subscription) (n int, _ error) {
+	err := in.run.Rows(ctx, in.db, func(rows *sql.Rows) error { return rows.Scan(&n) },
+		`SELECT count(*) FROM (SELECT topic, reason FROM seambus_parked {index seambus_parked_groups}
+  WHERE grp = $1 AND state = 'dead' ORDER BY class DESC, parked_at DESC LIMIT $3) n
+WHERE topic = $2 AND {postgres strpos}{sqlite instr}{mysql instr}(reason, $4) > 0`, sub.Group, sub.Topic, hookSample, HookFailed)
+	return n, err
+}
