@@ -17,6 +17,7 @@ import (
 	"github.com/seambus/seambus/config"
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/event/avroevent"
+	"github.com/seambus/seambus/rpc"
 	"github.com/seambus/seambus/transport/memory"
 )
 
@@ -131,6 +132,10 @@ func TestMistakesFailAtStartup(t *testing.T) {
 		"topic is not in the file":        {topic: avroTopic("refunds", OrderPlaced{}), want: []string{"refunds", "schema_registry.topics"}},
 		"topic is not declared as Avro":   {topic: event.NewTopic("orders", OrderPlaced{}), want: []string{"WithCodec(avroevent.Codec{})"}},
 		"no schema":                       {topic: avroTopic("orders", withoutSchema{}), want: []string{"withoutSchema has no schema"}},
+		"reply topic": {
+			topic: event.NewTopic("orders", withoutSchema{}, rpc.Error{}).WithCodec(avroevent.Codec{}),
+			want:  []string{"reply topic cannot use Avro", "remove WithCodec", "schema_registry.topics"},
+		},
 		"fields differ": {
 			topic: avroTopic("orders", mismatched{}),
 			want:  []string{"AvroSchema: the struct lacks the field lines.cents", "`; the schema lacks the field lines.Note"},

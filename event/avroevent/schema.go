@@ -64,8 +64,16 @@ type eventType struct {
 	subject string
 }
 
+// rpcErrorType is the wire name of rpc.Error. Importing it would link package rpc into every service.
+const rpcErrorType = "seambus.rpc.error"
+
 // typesOf returns the current and old types of a topic. subject is the template in the config file.
 func typesOf(topic *event.Topic, subject string) (types []*eventType, err error) {
+	if slices.Contains(topic.Types(), rpcErrorType) {
+		return nil, errors.New("a reply topic cannot use Avro, because it lists rpc.Error, which has no Avro schema: " +
+			"remove WithCodec(avroevent.Codec{}) from its declaration, do not pass it to avroevent.Producer or avroevent.Consumer, " +
+			"and remove it from schema_registry.topics; the request topic can still use Avro")
+	}
 	var errs []error
 	add := func(wire string, rt reflect.Type, old bool) {
 		t, err := newEventType(rt)
