@@ -31,7 +31,7 @@ func (f *letterFlags) bindSelection(list, export, redrive, discard *cobra.Comman
 	}
 	for _, c := range []*cobra.Command{list, export} {
 		c.Flags().BoolVar(&f.order.Stale, "stale", false, "select stale events instead, which were skipped because a later version with the same key was handled first")
-		c.Flags().StringVar(&f.filter.State, "state", "", "select events in this state instead: discarded, held (blocked by an earlier event with the same key), or waiting (held or ready)")
+		c.Flags().StringVar(&f.filter.State, "state", "", "select events in this state instead: discarded (--since and --until then apply to the time of the discard), held (blocked by an earlier event with the same key), or waiting (held or ready)")
 	}
 	for _, c := range []*cobra.Command{export, redrive, discard} {
 		c.Flags().IntVar(&f.first, "first", 0, "only this many of the selected dead letters, oldest first")

@@ -6,6 +6,7 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/seambus/seambus/internal/testkit/dialecttest"
 )
@@ -68,6 +69,10 @@ func TestCommandsTakeTheSelectedLetters(t *testing.T) {
 		i.broken.Store(false)
 		run(0, discard+now, "done: 1")
 		list("--state discarded", "1-1+0 3-1+0 4-1+0")
+		d.Exec(t, i.db, `UPDATE seambus_audit SET at = {ago $1} WHERE event_id = '3-1'`, (48 * time.Hour).Microseconds())
+		list("--state discarded --since 24h", "1-1+0 4-1+0")
+		list("--state discarded --until 24h", "3-1+0")
+		run(0, "export --state discarded --until 24h", ",3-1,")
 		run(0, "redrive --by ada --why test --error WAREHOUSE", "done: 1")
 		list("", "5-1+0")
 
