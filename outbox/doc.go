@@ -46,10 +46,11 @@
 //
 // # Multiple relays
 //
-// Several relays can serve one outbox, in one process or many. They divide the keys among
-// themselves with leases ([WithLeaseTTL]). When a relay shuts down, the others take over its keys
-// at their next poll, or immediately if PostgreSQL notifies them. When a relay crashes, they take
-// over once its leases have expired, and late writes from the old relay are rejected.
+// Several relays can serve one outbox, in one process or many. By default, one is active and
+// holds the leases on all keys ([WithLeaseTTL]), and the others are on standby; see
+// [WithActiveRelays]. When the active relay shuts down, a standby takes over at its next check, or
+// immediately if PostgreSQL notifies it. After a crash, a standby takes over once the leases have
+// expired, and late writes from the old relay are rejected.
 //
 // [Outbox.InTx] and [Outbox.Committed] wake the relay of the same Outbox. To find rows from other
 // processes, a relay polls every 200 milliseconds on a database server and at least once per second
