@@ -180,3 +180,23 @@ func TestRelayHandsOverOnlyToAStandbyThatReachesTheLostBroker(t *testing.T) {
 		}
 	})
 }
+
+func TestRelayThatTakesOverAgainDoesNotReportItsEarlierOutage(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		db, lost, healthy := openDB(t), newLink(), newLink()
+		lost.down.Store(true)
+		first := newBox(t, db, lost, outbox.WithPoll(200*time.Millisecond))
+		start(t, t.Context(), first)
+		await.Virtual(100 * time.Millisecond)
+		stopSecond := start(t, t.Context(), newBox(t, db, healthy))
+		waitOfOther(t, first, healthy.fake, notes, "during the outage")
+		lost.down.Store(false)
+		await.Virtual(time.Minute)
+		check(t, stopSecond())
+		await.Virtual(5 * time.Second)
+		if s := first.Stats(); s.Paused || shares(t, db) != "[16]" {
+			t.Errorf("the broker is available again, but the relay has %s ranges and reports %+v", shares(t, db), s)
+		}
+	})
+}

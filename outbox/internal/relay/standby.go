@@ -25,6 +25,13 @@ func (r *runner) standbyRound(ctx context.Context, now time.Time) (next time.Tim
 	// Failures from its time as the active relay are now another relay's to report.
 	r.failing.Clear()
 	r.stalls.schedule.Worked()
+	// Only a probe closes a circuit breaker, and a standby sends none. While a broker is still lost, the
+	// breaker stays open, so that the backoff between handovers continues to grow.
+	if !r.leases.claim.BrokerLost {
+		for _, p := range r.pipelines {
+			p.breaker.outage = outage{}
+		}
+	}
 	next = r.leases.renewAt()
 	// A relay that releases ranges sends a notification, but a custom listener cannot pass on its content.
 	if !r.cfg.Hints.Listening() || r.cfg.Listener.Func != nil {
