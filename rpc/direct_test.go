@@ -14,8 +14,10 @@ import (
 
 	"github.com/seambus/seambus/bus"
 	"github.com/seambus/seambus/bus/bustest"
+	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/internal/flow/follow"
 	"github.com/seambus/seambus/internal/testkit/await"
+	"github.com/seambus/seambus/outbox"
 	"github.com/seambus/seambus/transport"
 )
 
@@ -77,6 +79,31 @@ func TestDirectReplyNeedsNeitherTheRelayNorTheWatcher(t *testing.T) {
 			t.Errorf("got %q, %v", got.Text, err)
 		}
 		k.Recorded().Topic("answers").Want(1)
+		await.Virtual(time.Minute) // the outbox's check for a missing relay ends
+	})
+}
+
+type oneKey struct{}
+
+func (oneKey) Current(context.Context) (string, error)     { return "one", nil }
+func (oneKey) Key(context.Context, string) ([]byte, error) { return make([]byte, 32), nil }
+
+func TestDirectReplyIsEncryptedWithTheKeysOfTheOutbox(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		k := bustest.New(t)
+		broker := &streaming{Transport: k.Transport(), replies: make(chan *message.Message, 10)}
+		box, err := outbox.New(k.DB(), broker, outbox.WithEncryption(answers.Name(), oneKey{}))
+		must(t, err)
+		b, err := bus.New(broker, bus.WithInbox(k.Inbox()))
+		must(t, err)
+		must(t, method.Handle(b, box, "responder", echo))
+		k.Run(b.Run)
+		await.Virtual(time.Second)
+		must(t, b.Publish(event.WithHeader(t.Context(), "rpc-id", "1"), asks, ask{Text: "top secret"}))
+		if msg := <-broker.replies; strings.Contains(string(msg.Payload), "top secret") {
+			t.Errorf("the broker has received %s", msg.Payload)
+		}
 		await.Virtual(time.Minute) // the outbox's check for a missing relay ends
 	})
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/seambus/seambus/internal/db/dbpool"
 	"github.com/seambus/seambus/internal/db/dialect"
 	"github.com/seambus/seambus/internal/events/eventid"
+	"github.com/seambus/seambus/internal/flow/outboxlink"
 	"github.com/seambus/seambus/internal/nilcheck"
 	"github.com/seambus/seambus/internal/private"
 	"github.com/seambus/seambus/internal/safetext/errtext"
@@ -46,7 +47,8 @@ func (m *Method[Q, R]) Handle(
 		bus.Handle(b, m.requests, group, r.handle, opts...)
 		parts := private.Of(b).Parts(b, m.requests.Name(), group)
 		r.log = parts.Logger.With("topic", m.requests.Name(), "group", group, "type", m.name)
-		r.direct = directPath{b, parts.Transport, m.replies}
+		// The bus publishes the direct copy, but the encryption keys may have been passed only to the outbox.
+		r.direct = directPath{b, parts.Transport, outboxlink.Of(box).Keys.Apply(m.replies)}
 		err = checkDatabase(parts.Inbox, box, r.log)
 	}
 	if err != nil {

@@ -6,6 +6,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/seambus/seambus/internal/events/topickeys"
 	"github.com/seambus/seambus/internal/observe/sharedlog"
 	"github.com/seambus/seambus/internal/swap"
 )
@@ -42,6 +43,8 @@ type Link struct {
 	Plans swap.ReadPlans
 	// RefuseSecondTx must be called before a transaction begins for the caller of an InTx.
 	RefuseSecondTx func(ctx context.Context) error
+	// Keys contains the encryption keys of outbox.WithEncryption.
+	Keys topickeys.TopicKeys
 }
 
 // Schedule has what the ids of a schedule's events come from, apart from the due time.
