@@ -97,3 +97,39 @@ func TestBlockEndsHoweverItIsResolved(t *testing.T) {
 		})
 	}
 }
+
+// blockDeadline leaves a dead letter, an event behind it, and a deadline and a later event that wait for both.
+func (k kit) blockDeadline(t *testing.T) {
+	t.Helper()
+	k.send(starts, do("after x 1m"))
+	k.send(answers, do("fail"), do("behind"))
+	k.wait(70 * time.Second)
+	k.send(starts, do("late"))
+	await.Virtual(time.Minute)
+	must(t, hasLog(k.DB(), "after x 1m"))
+}
+
+func TestBlockedDeadlineRunsAfterADiscardWithBlockedEvents(t *testing.T) {
+	inKit(t, newSaga(), func(t *testing.T, k kit) {
+		k.blockDeadline(t)
+		out, err := k.Inbox().Discard(t.Context(), inbox.Order{Filter: inbox.Filter{Group: "test"}, Blocked: &inbox.Filter{}, By: "test", Why: "wrong"})
+		if err != nil || out.Done != 1 || out.Blocked != 1 {
+			t.Fatalf("Discard = %+v, %v, want one dead letter and one blocked event", out, err)
+		}
+		await.Virtual(11 * time.Second)
+		must(t, hasLog(k.DB(), "after x 1m, due x, late"))
+	})
+}
+
+func TestBlockedDeadlineRunsAfterOnDeadPassReleasesItsKey(t *testing.T) {
+	inKit(t, newSaga(), func(t *testing.T, k kit) {
+		k.blockDeadline(t)
+		k.Stop()
+		redeployed, err := bus.New(k.Transport(), append(k.BusOptions(), bus.WithInbox(k.Inbox()), bus.WithOutbox(k.Outbox()), bus.WithOnDead(bus.PassKey))...)
+		must(t, err)
+		must(t, newSaga().Register(redeployed, k.Outbox()))
+		k.Run(redeployed.Run)
+		await.Virtual(11 * time.Second)
+		must(t, hasLog(k.DB(), "after x 1m, behind, due x, late"))
+	})
+}
