@@ -9,6 +9,7 @@ import (
 	"github.com/ThreeDotsLabs/watermill/message"
 
 	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/internal/flow/clock"
 	"github.com/seambus/seambus/internal/systest/model"
 	"github.com/seambus/seambus/internal/testkit/await"
 	"github.com/seambus/seambus/transport"
@@ -42,11 +43,11 @@ type exportBroker struct {
 
 func (b exportBroker) Publisher() message.Publisher { return b }
 
-func (b exportBroker) Publish(string, ...*message.Message) error {
+func (b exportBroker) Publish(_ string, msgs ...*message.Message) error {
 	if !b.down.Load() {
 		return nil
 	}
-	await.Work(time.Second) // a timeout occupies a worker
+	clock.Sleep(msgs[0].Context(), time.Second) // a timeout occupies a worker, until the relay cancels the call
 	return transport.ErrUnreachable
 }
 
