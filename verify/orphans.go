@@ -240,7 +240,7 @@ func (p *producer) ageOf(e *inboxstore.Effect) age {
 func (c *comparison) doubtProducers(ctx context.Context) (err error) {
 	var unexplained bool // the group has parked an event that no retention can have deleted
 	if c.quiet {
-		err = c.inbox.ParkedAfter(ctx, c.sides.keptFrom(), func(id string) { unexplained = unexplained || !eventid.IsDirect(id) })
+		unexplained, err = c.inbox.ParkedAfter(ctx, c.sides.keptFrom(), func(id string) bool { return !eventid.IsDirect(id) })
 		if err != nil {
 			return err
 		}

@@ -280,11 +280,17 @@ type Effect struct {
 	Past bool
 }
 
-// ParkedAfter passes to see the ID of each event that was parked after a time, and is not discarded.
-func (s *GroupReader) ParkedAfter(ctx context.Context, t time.Time, see func(id string)) error {
-	var id string
-	return s.tables.Each(ctx, `SELECT event_id FROM seambus_parked`+inLists+` AND grp = $1 AND topic = $2 AND state <> 'discarded' AND parked_at > $3`,
-		[]any{s.Group, s.Topic, s.tables.Micros(t)}, []any{&id}, func() { see(id) })
+// ParkedAfter reports whether the group has an event whose ID matches, that was parked after a time, and
+// that is not discarded. The first row usually matches, so it reads more rows only as needed.
+func (s *GroupReader) ParkedAfter(ctx context.Context, t time.Time, matches func(id string) bool) (found bool, err error) {
+	for limit := 1; ; limit *= 16 {
+		id, rows := "", 0
+		err = s.tables.Each(ctx, `SELECT event_id FROM seambus_parked`+inLists+` AND grp = $1 AND topic = $2 AND state <> 'discarded' AND parked_at > $3 LIMIT $4`,
+			[]any{s.Group, s.Topic, s.tables.Micros(t), limit}, []any{&id}, func() { rows, found = rows+1, found || matches(id) })
+		if err != nil || found || rows < limit {
+			return found, err
+		}
+	}
 }
 
 // Ids are numbered in the order of their times, unless a claim has waited or a clock was set back. So no
