@@ -95,7 +95,8 @@ func TestCheckNamesMissingTablesAndAbandonedGroups(t *testing.T) {
 			found, err := config.Examine(t.Context(), parse(t, configuration, db))
 			return fmt.Sprint(found, err)
 		}
-		if got := examine(); !strings.Contains(got, "transport: tables are at version 0, want 2: run seambus migrate up --dialect "+string(d.Name)+" --set log") {
+		latest := map[dialect.Name]int{dialect.Postgres: 3, dialect.MySQL: 2}[d.Name]
+		if got := examine(); !strings.Contains(got, fmt.Sprintf("transport: tables are at version 0, want %d: run seambus migrate up --dialect %s --set log", latest, d.Name)) {
 			t.Errorf("the check of an empty database says %s", got)
 		}
 		if _, err := sqllog.New(t.Context(), db); !errors.Is(err, dbschema.ErrSchema) {

@@ -71,10 +71,11 @@ var withoutRunbook = map[string]string{
 	"Find an event":               onlyReads,
 	"Change retention":            onlyReads,
 	"The outbox is not draining":  "it reads, and starts a relay as retryRefusedEvents does",
-	"Stale events":                "restoreProducer lists and redrives stale events",
-	"Discard a dead letter":       "the tests of cmd/cli run its commands",
-	"Use the console":             "the console has its own tests",
-	"Failure drills":              "a drill has its own database and broker",
+	"Discard a dead letter with the events that it blocks": "it involves no broker or failover; a runbook test of cmd/cli follows it",
+	"Stale events":          "restoreProducer lists and redrives stale events",
+	"Discard a dead letter": "the tests of cmd/cli run its commands",
+	"Use the console":       "the console has its own tests",
+	"Failure drills":        "a drill has its own database and broker",
 }
 
 func runbookCases() (all []testCase) {
