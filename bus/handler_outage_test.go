@@ -438,6 +438,7 @@ func publishAside(t *testing.T, r *running, events []event.Event) {
 }
 
 func TestBadEventsThatFillAPartitionDoNotHideAGoodOne(t *testing.T) {
+	testlevel.Nightly(t)
 	testlevel.Long(t)
 	t.Parallel()
 	for name, c := range map[string]struct {

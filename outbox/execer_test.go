@@ -85,6 +85,7 @@ func TestRecordAcceptsTransactionsOfOtherLibraries(t *testing.T) {
 }
 
 func TestRecordOfNoneAndOfVeryMany(t *testing.T) {
+	testlevel.Nightly(t)
 	testlevel.Long(t)
 	t.Parallel()
 	const many = 10_000

@@ -126,6 +126,7 @@ func (d *days) want(events, status string) {
 }
 
 func TestDailyScheduleRecordsOneEventOnEachDayOfAYear(t *testing.T) {
+	testlevel.Nightly(t)
 	testlevel.Long(t)
 	inDays(t, func(d *days) {
 		// In 2000 each of these times was skipped once, and the first and the last were shown twice.

@@ -30,6 +30,7 @@ func (e tick) PartitionKey() string { return e.ID }
 
 // The topic of the answers moves. In each deployment an instance starts, and sets a deadline.
 func TestDeadlinesWaitInAChangeOfBrokerOnlyIfAStepIsSkipped(t *testing.T) {
+	testlevel.Nightly(t)
 	testlevel.Long(t)
 	t.Parallel()
 	onOld, onBoth, onNew := route.Topic{Transport: "old"}, route.Topic{Transport: "new", From: "old"}, route.Topic{Transport: "new"}

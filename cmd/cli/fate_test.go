@@ -97,6 +97,7 @@ VALUES (@now, 'ada', 'test', 'forget', '@group', '', 'k', '', '')`,
 }
 
 func TestAllCommandsAgreeOnEachStateOfAnEvent(t *testing.T) {
+	testlevel.Nightly(t)
 	testlevel.Long(t)
 	t.Parallel()
 	empty := dialecttest.SQLite(t).Migrated(t, dialect.SetOutbox, dialect.SetInbox, dialect.SetLog)

@@ -65,6 +65,7 @@ func TestRunbooksForAFirstStartARolloutAndANewGroupOnBrokers(t *testing.T) {
 }
 
 func TestRunbookForAChangeToEachBroker(t *testing.T) {
+	testlevel.Nightly(t)
 	onRealBrokers(t, []string{"nats"}, func(t *testing.T, broker string) {
 		r := busyInRealTime(t, "sql://log?partitions=4")
 		r.turnTo("Move a topic")

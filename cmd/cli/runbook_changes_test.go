@@ -227,6 +227,7 @@ func (r *runbook) awaitChange(want string) {
 }
 
 func TestRunbookForASkippedStep(t *testing.T) {
+	testlevel.Nightly(t)
 	testlevel.Long(t)
 	follow(t, "If a step is skipped", func(r *runbook) {
 		r.configure("shop billing", fmt.Sprintf("transports: {new: %q}", secondLog), "topics: {orders: {transport: new}}")

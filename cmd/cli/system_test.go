@@ -229,6 +229,7 @@ func TestCheckAndStatusFindSeparateLogs(t *testing.T) {
 }
 
 func TestRightSystemsKeepTheirExitCodes(t *testing.T) {
+	testlevel.Nightly(t)
 	testlevel.Long(t)
 	t.Parallel()
 	for name, build := range map[string]func(l *landscape){
@@ -420,6 +421,7 @@ func TestStatusNamesASkippedStepOfAChangeOfBroker(t *testing.T) {
 }
 
 func TestStatusNamesAGroupWhoseFileHasOnlyADroppedBroker(t *testing.T) {
+	testlevel.Nightly(t)
 	t.Parallel()
 	const moved = `{"transport": "kafka", "from": "sql"}`
 	const dropped = `{"transport": "kafka"}`

@@ -132,6 +132,7 @@ func table() []tableRow {
 }
 
 func TestOperatorsSeeWhatHandlersAndWatchersDo(t *testing.T) {
+	testlevel.Nightly(t)
 	testlevel.Long(t)
 	t.Parallel()
 	rules := readAlerts(t)

@@ -4,6 +4,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/seambus/seambus/internal/testkit/testlevel"
 )
 
 func TestAChangeSelectsThePackagesThatItCanAffect(t *testing.T) {
@@ -49,6 +51,7 @@ func TestChecksOfAllFilesRunAfterEachChangeButNotWithoutOne(t *testing.T) {
 }
 
 func TestBothModulesOfThisRepositoryAreRead(t *testing.T) {
+	testlevel.Nightly(t)
 	t.Chdir("../../..")
 	var out strings.Builder
 	if err := run(t.Context(), strings.NewReader("inbox/inbox.go\n"), &out); err != nil {
