@@ -2,65 +2,34 @@ package payload_test
 
 import (
 	"context"
-	"database/sql"
+	"errors"
 	"fmt"
+	"io/fs"
 	"log"
-	"log/slog"
 	"os"
+	"path/filepath"
 
-	_ "modernc.org/sqlite"
-
-	"github.com/seambus/seambus"
-	"github.com/seambus/seambus/bus"
-	"github.com/seambus/seambus/config"
-	"github.com/seambus/seambus/event"
-	"github.com/seambus/seambus/payload/blobstore"
-	"github.com/seambus/seambus/transport/sqllog"
+	"github.com/seambus/seambus/payload"
 )
 
-type InvoiceRendered struct {
-	Number string
-	PDF    []byte
-}
-
-func (InvoiceRendered) EventType() string      { return "invoice.rendered" }
-func (e InvoiceRendered) PartitionKey() string { return e.Number }
-
-var Invoices = event.NewTopic("invoices", InvoiceRendered{})
-
-// The sql transport accepts messages of up to 1 MiB. With a payload store, a larger event needs no special code.
-func Example() {
-	ctx := context.Background()
-	dir, _ := os.MkdirTemp("", "invoicing")
-	defer os.RemoveAll(dir)
-	app, err := seambus.Open(ctx, "testdata/seambus.yaml",
-		config.WithDrivers(sqllog.Driver),
-		config.WithPayloadDriver(blobstore.Open),
-		config.WithEnvironment([]string{"DATABASE_URL=sqlite://" + dir + "/main.db", "PAYLOADS_URL=file://" + dir}),
-		config.WithLogger(slog.New(slog.DiscardHandler)),
-	)
+// Your own Bucket must report a missing object as ErrNotFound. The event is then
+// dead-lettered, whereas any other error is an outage. For a complete service, see package blobstore.
+func ExampleErrNotFound() {
+	dir, err := os.MkdirTemp("", "payloads")
 	if err != nil {
 		log.Fatal(err)
 	}
+	defer os.Remove(dir)
 
-	archived := make(chan string, 1)
-	bus.Handle(app.Bus(), Invoices, "archive", func(_ context.Context, e InvoiceRendered) error {
-		archived <- fmt.Sprintf("archived invoice %s with %d bytes", e.Number, len(e.PDF))
-		return nil
-	})
-
-	err = app.RunWith(ctx, func(ctx context.Context) error {
-		box, pdf := app.Outbox(""), make([]byte, 2_000_000)
-		err := box.InTx(ctx, func(tx *sql.Tx) error {
-			return box.Record(ctx, tx, Invoices, InvoiceRendered{Number: "41", PDF: pdf})
-		})
-		if err == nil {
-			fmt.Println(<-archived)
+	get := func(_ context.Context, name string, limit int) ([]byte, error) {
+		data, err := os.ReadFile(filepath.Join(dir, name))
+		if errors.Is(err, fs.ErrNotExist) {
+			return nil, payload.ErrNotFound
 		}
-		return err
-	})
-	if err != nil {
-		log.Fatal(err)
+		return data[:min(limit, len(data))], err
 	}
-	// Output: archived invoice 41 with 2000000 bytes
+
+	_, err = get(context.Background(), "expired.bin", 1<<20)
+	fmt.Println(errors.Is(err, payload.ErrNotFound))
+	// Output: true
 }

@@ -1,4 +1,4 @@
-package payload_test
+package blobstore_test
 
 import (
 	"context"
@@ -28,7 +28,7 @@ import (
 
 func TestPageShowsTestedCode(t *testing.T) {
 	t.Parallel()
-	doctest.Same(t, 2, "../docs/guide/large-payloads.md", "example_test.go", "testdata/seambus.yaml")
+	doctest.Same(t, 2, "../../docs/guide/large-payloads.md", "example_config_test.go", "testdata/seambus.yaml")
 }
 
 // raw is its own payload, so that tests control the size and spend no time on JSON.
