@@ -167,7 +167,7 @@ func (e exit) run(t *testing.T, rec *timeline) string {
 	b := newBus(t, newMemory(t, memory.WithStrict(e.mode)), append(options, e.options...)...)
 	var calls atomic.Int32
 	handle := func(ctx context.Context, p placed) error {
-		rec.addLine(placedEvent(p.OrderID, p.N).ID, "call attempt=%d", middleware.Attempt(ctx))
+		rec.addLinef(placedEvent(p.OrderID, p.N).ID, "call attempt=%d", middleware.Attempt(ctx))
 		if e.first != nil && calls.Add(1) <= max(e.calls, 1) {
 			return e.first(ctx, f, p)
 		}
@@ -212,7 +212,7 @@ type timeline struct {
 
 var sourcePosition = regexp.MustCompile(`\S+\.go:\d+`)
 
-func (l *timeline) addLine(id, format string, args ...any) {
+func (l *timeline) addLinef(id, format string, args ...any) {
 	text := sourcePosition.ReplaceAllString(fmt.Sprintf(format, args...), "FILE")
 	fmt.Fprintf(&l.lines, "%s %7.3fs %s\n", id, l.elapsed().Seconds(), text)
 }
@@ -240,7 +240,7 @@ func (l *timeline) Handle(_ context.Context, r slog.Record) error {
 		}
 	}
 	if id != "" {
-		l.addLine(id, "log %s %q%s", r.Level, r.Message, attrs)
+		l.addLinef(id, "log %s %q%s", r.Level, r.Message, attrs)
 	}
 	return nil
 }
@@ -256,7 +256,7 @@ func (l *timeline) ExportSpans(_ context.Context, spans []sdktrace.ReadOnlySpan)
 		for _, e := range s.Events() {
 			text += " [" + e.Name + ownAttributes(e.Attributes) + "]"
 		}
-		l.addLine(id.AsString(), "%s", text)
+		l.addLinef(id.AsString(), "%s", text)
 	}
 	return nil
 }

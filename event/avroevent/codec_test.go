@@ -22,7 +22,7 @@ import (
 
 // framed returns a payload in Confluent's wire format. In Avro, "\x027" is the string "7" and "\x64" is the number 50.
 func framed(id int, body string) []byte {
-	return append(binary.BigEndian.AppendUint32([]byte{0}, uint32(id)), body...) //nolint:gosec // IDs in tests are small
+	return append(binary.BigEndian.AppendUint32([]byte{0}, uint32(id)), body...)
 }
 
 // receive decodes a message without headers, as Confluent's serializers send it.

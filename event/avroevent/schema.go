@@ -93,7 +93,7 @@ func typesOf(topic *event.Topic, subject string) (types []*eventType, err error)
 		add(wire, rt, false)
 		old := topic.OldTypes(wire)
 		for _, version := range slices.Sorted(maps.Keys(old)) {
-			if _, ok := reflect.New(old[version]).Interface().(hasSchema); ok { // others are from before the topic used Avro
+			if _, ok := reflect.TypeAssert[hasSchema](reflect.New(old[version])); ok { // others are from before the topic used Avro
 				add(wire, old[version], true)
 			}
 		}
@@ -104,7 +104,7 @@ func typesOf(topic *event.Topic, subject string) (types []*eventType, err error)
 type hasSchema interface{ AvroSchema() string }
 
 func newEventType(rt reflect.Type) (*eventType, error) {
-	e, ok := reflect.New(rt).Interface().(hasSchema)
+	e, ok := reflect.TypeAssert[hasSchema](reflect.New(rt))
 	if !ok {
 		return nil, fmt.Errorf("%s has no schema: add the method AvroSchema() string", rt)
 	}

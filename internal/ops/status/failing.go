@@ -78,9 +78,9 @@ func (f *Facts) readFailing(ctx context.Context, in *inbox.Inbox) error {
 	if err != nil {
 		return err
 	}
-	subs := make([]inboxstore.Subscription, len(f.Inbox))
+	subs := make([]inboxstore.Subscription, 0, len(f.Inbox)+len(f.Declared))
 	for i := range f.Inbox {
-		subs[i] = inboxstore.Subscription{Group: f.Inbox[i].Group, Topic: f.Inbox[i].Topic}
+		subs = append(subs, inboxstore.Subscription{Group: f.Inbox[i].Group, Topic: f.Inbox[i].Topic})
 	}
 	for _, sub := range f.Declared { // a new group is not in the inbox until a process has reached the broker
 		if f.activity(sub) == nil {

@@ -236,23 +236,8 @@ func (g *Group) judgeFlow(in *inbox.Activity, progress, now time.Time) {
 	switch {
 	case in.Pause != nil:
 		g.note(Warning, "paused", "An operator has paused the group.")
-	case g.Members == 0 && g.seenBy.lacksDatabase(transport.Subscription{Topic: g.Topic, Group: g.Group}):
-		g.note(Unknown, "unknown", "It is unknown whether the group has live members, because a process that loses its database may disconnect from the broker.")
-	case g.Members == 0 && !g.owned():
-		g.note(Critical, "stopped", "The group has no live members on this service's broker. If it belongs to another service, add that service's "+
-			"config file, which shows whether the group is paused or retired. Otherwise start the service. If the topic has "+
-			"moved to another broker, check that all producers have moved, and see seambus log remove.")
-	case g.Members == 0 && g.runningHost(in) != "":
-		g.note(Critical, "stopped", "The group has no live members on the broker, but "+g.runningHost(in)+" has just reported to the inbox. "+
-			"Unless that process was killed in the last 90 seconds, it is running and cannot reach the broker or join the group. "+
-			"Check its /readyz and logs, and its broker address, credentials and network. "+
-			"If its database was restored, that report may be from the backup: run seambus verify --repair first.")
-	case g.Members == 0 && g.isNew():
-		g.note(Critical, "stopped", "The group has no live members, and its inbox has no record of it. If the group is new, "+
-			"start its service after seambus create, and after its backfill if it needs one.")
 	case g.Members == 0:
-		g.note(Critical, "stopped", "The group has no live members. Start its service. If its database was restored "+
-			"or the broker has lost data, run seambus verify --repair first.")
+		g.judgeNoMembers(in)
 	case g.has("stalled"), g.has("hung") && g.Lag+int64(in.Waiting) <= int64(g.work.overdue): // a process has said why
 	case g.Parked.ForBackfill:
 		g.note(Critical, "stalled", "Events have waited in the inbox for more than 3 minutes for a backfill or a repair, "+
@@ -275,6 +260,29 @@ func (g *Group) judgeFlow(in *inbox.Activity, progress, now time.Time) {
 		g.note(Warning, "retrying", "Events have waited in the inbox for more than 3 minutes for a retry, a delay or a backfill.")
 	case g.repaired > groupLimit && in.Dead == 0:
 		g.note(Warning, "retrying", "Events stored by a repair were published more than 3 minutes ago, and have not been handled yet. See seambus waiting list.")
+	}
+}
+
+// judgeNoMembers explains why the broker reports no live members.
+func (g *Group) judgeNoMembers(in *inbox.Activity) {
+	switch {
+	case g.seenBy.lacksDatabase(transport.Subscription{Topic: g.Topic, Group: g.Group}):
+		g.note(Unknown, "unknown", "It is unknown whether the group has live members, because a process that loses its database may disconnect from the broker.")
+	case !g.owned():
+		g.note(Critical, "stopped", "The group has no live members on this service's broker. If it belongs to another service, add that service's "+
+			"config file, which shows whether the group is paused or retired. Otherwise start the service. If the topic has "+
+			"moved to another broker, check that all producers have moved, and see seambus log remove.")
+	case g.runningHost(in) != "":
+		g.note(Critical, "stopped", "The group has no live members on the broker, but "+g.runningHost(in)+" has just reported to the inbox. "+
+			"Unless that process was killed in the last 90 seconds, it is running and cannot reach the broker or join the group. "+
+			"Check its /readyz and logs, and its broker address, credentials and network. "+
+			"If its database was restored, that report may be from the backup: run seambus verify --repair first.")
+	case g.isNew():
+		g.note(Critical, "stopped", "The group has no live members, and its inbox has no record of it. If the group is new, "+
+			"start its service after seambus create, and after its backfill if it needs one.")
+	default:
+		g.note(Critical, "stopped", "The group has no live members. Start its service. If its database was restored "+
+			"or the broker has lost data, run seambus verify --repair first.")
 	}
 }
 
