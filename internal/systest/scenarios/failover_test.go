@@ -16,6 +16,7 @@ import (
 	"github.com/seambus/seambus/bus/pgxbus"
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/internal/testkit/await"
+	"github.com/seambus/seambus/transport/nats"
 )
 
 // Each topic has a group of its own, so that each group has a member without a partition. Only labels have a
@@ -45,6 +46,11 @@ subscriptions: {labels/labels: {}, stickers/stickers: {}, tags/tags: {}}`,
 			t.Cleanup(server.Close)
 			w.env = append(w.env, slowCarrierVariable+"="+server.URL)
 			all := []*process{w.startWithOwnRoute("a"), w.startWithOwnRoute("b"), w.startWithOwnRoute("c")}
+			if w.broker == "NATS" {
+				// Two processes may already share the partitions before they notice the third, within a lease.
+				// That rebalance would end the long call after drain_timeout.
+				await.Work(nats.Defaults().Lease)
+			}
 
 			for round := range 2 {
 				s.awaitShares()
