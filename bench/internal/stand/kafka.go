@@ -65,7 +65,23 @@ func NewCluster(ctx context.Context, fake bool, partitions int32, away Distance,
 	}
 	c.admin = kadm.NewClient(client)
 	created, err := c.admin.CreateTopics(ctx, partitions, 1, nil, c.topics...)
-	return c, cmp.Or(err, created.Error())
+	if err := cmp.Or(err, created.Error()); err != nil {
+		return c, err
+	}
+	return c, c.awaitLeaders(ctx)
+}
+
+// awaitLeaders waits until each partition answers. Kafka confirms a new topic earlier, and sarama's consumer does not retry.
+func (c *Cluster) awaitLeaders(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, time.Minute)
+	defer cancel()
+	for {
+		ends, err := c.admin.ListEndOffsets(ctx, c.topics...)
+		if err = cmp.Or(err, ends.Error()); err == nil || ctx.Err() != nil {
+			return err
+		}
+		time.Sleep(50 * time.Millisecond)
+	}
 }
 
 // Close deletes the topics.
