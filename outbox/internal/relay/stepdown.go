@@ -68,6 +68,19 @@ func (r *runner) stepDownIfDue(ctx context.Context, now time.Time) (until time.T
 	return d.recountAt, nil
 }
 
+// forgetEndedOutages closes the breakers that are still open from before a handover, if the relay has
+// its keys back and no row waits. Another relay has then published the rows, and none is left for a probe.
+func (r *runner) forgetEndedOutages() {
+	if r.stepDown.delay == 0 || len(r.leases.claim.Tokens) == 0 {
+		return
+	}
+	for _, p := range r.pipelines {
+		if !p.breaker.probed && !p.hasRows() {
+			p.breaker.outage = outage{}
+		}
+	}
+}
+
 // stayDown returns until when the relay stays without keys, or zero if no other relay is left. Several
 // relays may leave at once, and one must continue.
 func (r *runner) stayDown(ctx context.Context, now time.Time) (until time.Time, err error) {
