@@ -133,7 +133,7 @@ func backlogTargets() []target {
 		{text: "A saga's rate on a backlog, relative to `Handle`", figure: rate("backlog-saga", "saga").over("Handle"), least: 0.75},
 		{text: "The same with a deadline for each instance", figure: rate("backlog-saga", "saga with deadlines").over("Handle"), least: 0.5},
 		{text: "A redrive until its events are handled, relative to a live backlog", figure: rate("recovery-redrive", "redrive, letters").over("live, letters"), least: 0.6},
-		{text: "The same with events held behind the letters", figure: rate("recovery-redrive", "redrive, held events").over("live, held events"), least: 0.6},
+		{text: "The same with events blocked behind the dead letters", figure: rate("recovery-redrive", "redrive, held events").over("live, held events"), least: 0.6},
 		{
 			text: "A backfill, relative to a live backlog", figure: rate("recovery-backfill", "backfill").over("live"), least: 0.7,
 			cause: "each past event is first stored in the table of dead letters, whose indexes serve the lists of operators, and its key is leased",
