@@ -39,10 +39,13 @@ const (
 // [transport.Beginner].
 //
 // On Kafka, NATS and the sql and memory transports, the group skips everything published before its
-// first startup, even if `seambus create` ran earlier. On Kafka, this causes a rebalance if the
-// group is already consuming other topics. On RabbitMQ, and on SQS behind SNS, the group receives
-// all events published since its queue was created. `seambus verify` reports earlier events as
-// "before the group's time", and does not repair them.
+// first startup, even if `seambus create` ran earlier. On RabbitMQ, and on SQS behind SNS, it skips
+// only what was published before its queue was created.
+//
+// The events that a group skips in this way are not lost events, so `seambus verify` does not
+// repair them. It counts them separately, as "before the group's time".
+//
+// If a Kafka group is already consuming other topics, skipping causes a rebalance.
 func WithBeginning(b Beginning) SubscribeOption {
 	return subscribeOption{"bus.WithBeginning", b, func(s *subscription) {
 		if b != BeginWithOldest && b != BeginWithNew {

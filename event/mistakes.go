@@ -17,8 +17,11 @@ import (
 
 // Warnings lists mistakes in the topic's event types: fields that would be lost in transit, and
 // optional methods that would be ignored because of their signature. A bus that handles such a type
-// fails to start, and [Topic.Encode] rejects it. A program that only produces or only consumes a
-// type needs marshal methods only for that direction.
+// fails to start, and [Topic.Encode] rejects it.
+//
+// For example, a field can be lost if its type has only one of MarshalJSON and UnmarshalJSON.
+// Warnings always lists this, but it does not stop a program that has the method it needs:
+// MarshalJSON to produce the event, or UnmarshalJSON to consume it.
 //
 // Warnings also lists protobuf messages that are sent as JSON because the topic has no other codec.
 // These lose no data, so they are only logged.

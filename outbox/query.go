@@ -28,7 +28,7 @@ type Status struct {
 // Status reads the status from the database. Failed rows do not count toward Oldest.
 func (op *Operator) Status(ctx context.Context) (Status, error) { return op.StatusUpTo(ctx, 0) }
 
-// StatusUpTo is like [Operator.Status], but the parameter most limits each count, so it stays fast
+// StatusUpTo is like [Operator.Status], but stops each count at the given maximum, so it stays fast
 // with millions of waiting rows. Zero means no limit.
 func (op *Operator) StatusUpTo(ctx context.Context, most int) (Status, error) {
 	d, err := op.store.Unpublished.Depth(ctx, most)

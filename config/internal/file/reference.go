@@ -73,7 +73,7 @@ var errUnknownSource = errors.New("which is neither env nor file: write ${env:NA
 func (r *Resolver) follow(ref string) (string, error) {
 	from, name, ok := strings.Cut(strings.TrimSuffix(strings.TrimPrefix(ref, "${"), "}"), ":")
 	if !ok || name == "" || !strings.HasSuffix(ref, "}") {
-		return "", errors.New("has an incomplete reference: write ${env:NAME} or ${file:/path}, or $${ for a plain ${")
+		return "", errors.New("has an incomplete reference: write ${env:NAME} or ${file:/path}; if the text is not a reference, escape it by doubling the dollar sign")
 	}
 	switch from {
 	case "env":

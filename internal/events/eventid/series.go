@@ -61,6 +61,8 @@ func Reuse(payload []byte) string {
 func IsReuse(generation string) bool { return strings.HasPrefix(generation, reusePrefix) }
 
 // Uncounted reports whether an id is a random or a derived UUID: one of version 4, 7 or 8.
+// A restored producer may reuse any other ID for another event, so the IDs of follow-up events then
+// also depend on the handled event's payload. An encrypted payload differs each time it is recorded.
 func Uncounted(id string) bool {
 	parsed, err := uuid.Parse(id)
 	version := parsed.Version()
