@@ -22,9 +22,10 @@ import (
 // again. It has a timeout of five seconds, runs at READ COMMITTED, and bypasses middleware. If E is
 // an interface, fn receives all events that implement it.
 //
-// If fn returns an error or panics, its writes are rolled back, and the dead letter is stored anyway
-// with that failure added to its reason. fn then runs again only if the event is dead-lettered again.
-// This includes an error from [Unavailable]: a hook does not wait for an outage to end.
+// If fn returns an error or panics, its writes are rolled back, and the dead letter is stored
+// anyway with that failure added to its reason. Returning [Unavailable] makes no difference,
+// because a hook does not wait for an outage to end. A failed hook runs again only if the event is
+// dead-lettered again.
 //
 // fn is not called for an event that cannot be decoded. Such an event is redriven automatically
 // when you deploy a version that can decode it. fn is also not called when an operator dead-letters

@@ -191,8 +191,8 @@ func WithConcurrency(n int) SharedOption {
 // Short bursts can exceed the limit. After an idle period, a replica may handle a burst of one
 // event plus 5% of the per-second limit, which is 6 events at a limit of 100. After a database
 // stall, the events that were waiting for the database reach the handler together. This burst is at
-// most one second's worth of events, or four events at very low rates. A batch handler receives all
-// the batches that were waiting.
+// most one second's worth of events, or four events at very low rates. That bound does not apply to
+// a batch handler, whose burst consists of all the batches that were waiting.
 func WithRateLimit(perSecond float64) SharedOption {
 	return sharedOption{"bus.WithRateLimit", perSecond, func(s *shared) error {
 		if perSecond < 0 || math.IsNaN(perSecond) || math.IsInf(perSecond, 0) {
@@ -285,9 +285,10 @@ func more(list *[]message.HandlerMiddleware, m []message.HandlerMiddleware) erro
 //   - An SQS FIFO queue uses the ID selected by its deduplication_ids setting. Without that setting
 //     msg.UUID is empty, so do not build an ID from it. A standard queue uses the message ID.
 //   - RabbitMQ uses the message_id property, or else a random ID. A random ID changes on
-//     redelivery, so the inbox dead-letters redelivered messages that have one. If your decoder
-//     builds the event's ID from msg.UUID, do not hash or otherwise change that value, or the inbox
-//     cannot recognize the ID as random.
+//     redelivery, so the inbox dead-letters redelivered messages that have one. This keeps them
+//     from being handled twice. If your decoder uses msg.UUID in the event's ID, include it
+//     verbatim, for example after a prefix. If you hash it, the inbox assumes that the ID is
+//     stable, and handles a redelivery as a new event.
 //   - On the sql and memory transports, the message has no ID and is dead-lettered.
 func WithDecoder(d event.Decoder) SubscribeOption {
 	return subscribeOption{"bus.WithDecoder", d, func(s *subscription) { s.Decoder = d }}

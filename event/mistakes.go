@@ -19,9 +19,10 @@ import (
 // optional methods that would be ignored because of their signature. A bus that handles such a type
 // fails to start, and [Topic.Encode] rejects it.
 //
-// For example, a field can be lost if its type has only one of MarshalJSON and UnmarshalJSON.
-// Warnings always lists this, but it does not stop a program that has the method it needs:
-// MarshalJSON to produce the event, or UnmarshalJSON to consume it.
+// A type with only one of MarshalJSON and UnmarshalJSON is a special case. Warnings lists the
+// fields that could be lost in either direction, but only the direction that your program uses
+// causes a failure. You can produce the event if the type has MarshalJSON, and consume it if the
+// type has UnmarshalJSON.
 //
 // Warnings also lists protobuf messages that are sent as JSON because the topic has no other codec.
 // These lose no data, so they are only logged.
