@@ -234,6 +234,8 @@ type Order struct {
 	Of Status
 	// Applied has ids of the key whose effects the operator saw before Begin.
 	Applied []string
+	// DerivedID is the ID under which the inbox had stored the event, if that is not its ID on the wire.
+	DerivedID string
 	// Automatic is true if a process has redriven the event, because it can read it.
 	Automatic bool
 }

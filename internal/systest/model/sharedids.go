@@ -13,3 +13,15 @@ func (c *checker) lostItsID(s *story) bool {
 		return o != s && o.group == s.group && o.SharedID == s.SharedID && (len(o.calls) > 0 || stored)
 	})
 }
+
+// derivedID returns the derived ID under which s was first redriven before some time, or "". Only an event
+// that has lost its ID may have one.
+func (c *checker) derivedID(s *story, at Time) string {
+	i := slices.IndexFunc(s.orders, func(o Order) bool {
+		return o.DerivedID != "" && o.Begin < at && (o.Action == Redrive || o.Action == RedriveOutOfOrder)
+	})
+	if i < 0 || !c.lostItsID(s) {
+		return ""
+	}
+	return s.orders[i].DerivedID
+}

@@ -1,7 +1,9 @@
 package model
 
 import (
+	"cmp"
 	"slices"
+	"strings"
 	"time"
 )
 
@@ -36,19 +38,37 @@ func (s Step) rejects() bool { return !s.first() && s.Result != Fine && s.Result
 
 func (c *checker) steps() {
 	for _, s := range c.stories {
-		key := ""
+		c.idempotencyKeys(s)
 		for i := range s.tries {
 			t := &s.tries[i]
 			for _, step := range t.Steps {
-				if key == "" {
-					key = step.IdempotencyKey
-				}
-				if key == "" || step.IdempotencyKey != key {
-					c.blame(s, OneState, "idempotency key is empty or has changed", "at ", seconds(step.Begin))
-				}
 				if rule := c.judgeStep(s, t, step); rule != "" {
 					c.blame(s, OneState, rule, "at ", seconds(step.Begin))
 				}
+			}
+		}
+	}
+}
+
+// idempotencyKeys checks that all steps of an event have the same idempotency key, with one required change:
+// after the redrive of a dead letter with a derived ID, that ID replaces the shared one in the key. An attempt
+// that began before the redrive keeps the original key.
+func (c *checker) idempotencyKeys(s *story) {
+	original := ""
+	for i := range s.tries {
+		t := &s.tries[i]
+		derived := c.derivedID(s, t.Begin)
+		for _, step := range t.Steps {
+			key := step.IdempotencyKey
+			if derived != "" {
+				if !strings.Contains(key, derived) {
+					c.blame(s, OneState, "idempotency key does not contain the derived ID", "at ", seconds(step.Begin))
+					continue
+				}
+				key = strings.Replace(key, derived, s.SharedID, 1)
+			}
+			if original = cmp.Or(original, key); key == "" || key != original {
+				c.blame(s, OneState, "idempotency key is empty or has changed", "at ", seconds(step.Begin))
 			}
 		}
 	}

@@ -109,6 +109,7 @@ func (w *world) automaticRedrives(effects []model.Effect) (orders []model.Order)
 		a := &audits[i]
 		at := a.At.Sub(w.start)
 		o := model.Order{Begin: at, End: at + time.Millisecond, Group: a.Group, ID: storyID(a.ID, a.Key), Action: model.Redrive, Automatic: true}
+		o.DerivedID = derivedID(a.ID)
 		for _, e := range effects {
 			if w.virtual && e.Group == a.Group && e.At < at-time.Second { // an attempt has committed by then
 				o.Applied = append(o.Applied, e.ID)

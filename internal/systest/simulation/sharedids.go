@@ -41,6 +41,14 @@ func storyID(id, key string) string {
 	return id
 }
 
+// derivedID returns the ID of a record if the inbox has added a suffix to a shared ID, and otherwise "".
+func derivedID(id string) string {
+	if strings.HasPrefix(id, sharedPrefix) && strings.Contains(id, "#key") {
+		return id
+	}
+	return ""
+}
+
 func (s sharedID) run(w *world) {
 	keyOf := func(i int) string { return fmt.Sprint("key", i, "-of-", s.ID) }
 	for i, x := range s.Scripts {
