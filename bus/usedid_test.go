@@ -4,10 +4,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/ThreeDotsLabs/watermill/message"
@@ -18,6 +20,7 @@ import (
 	"github.com/seambus/seambus/internal/db/dialect"
 	"github.com/seambus/seambus/internal/testkit/await"
 	"github.com/seambus/seambus/internal/testkit/dialecttest"
+	"github.com/seambus/seambus/middleware"
 )
 
 // snapshotRow is a row of a snapshot. All rows have the position of the snapshot as their ID.
@@ -106,6 +109,35 @@ func TestNewEventsWithOneIDInOneBatchAreAllKept(t *testing.T) {
 		defer start(t, b).stop()
 		sendRows(t, f, snapshotRows, snapshotRow{"a", "1"}, snapshotRow{"b", "2"}, snapshotRow{"c", "3"})
 		awaitRows(t, f, 1, 2)
+	})
+}
+
+func TestEventsThatShareAnIDHaveTheirOwnRetryLimits(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		f := newFlow(t)
+		f.tr = newMemory(t)
+		var mu sync.Mutex
+		attempts := map[string][]int{}
+		b := newBus(t, f.tr, bus.WithInbox(f.in))
+		bus.Handle(b, snapshotRows, "g", func(ctx context.Context, e snapshotRow) error {
+			mu.Lock()
+			defer mu.Unlock()
+			attempts[e.Key] = append(attempts[e.Key], middleware.Attempt(ctx))
+			return errNoStock
+		}, bus.WithRetry(middleware.RetryPolicy{MaxAttempts: 3, InitialDelay: 100 * time.Millisecond, Jitter: func() float64 { return 0.5 }}))
+		defer start(t, b).stop()
+		sendRows(t, f, snapshotRows, snapshotRow{"a", "1"})
+		time.Sleep(125 * time.Millisecond) // between the second and third attempts of a
+		sendRows(t, f, snapshotRows, snapshotRow{"b", "2"})
+		awaitRows(t, f, 0, 2)
+
+		mu.Lock()
+		defer mu.Unlock()
+		// The dead letter of a takes the ID, which ends the retries of b.
+		if !slices.Equal(attempts["a"], []int{1, 2, 3}) || !slices.Equal(attempts["b"], []int{1}) {
+			t.Errorf("attempts are %v, want 1, 2 and 3 for a, and 1 for b", attempts)
+		}
 	})
 }
 

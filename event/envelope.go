@@ -214,7 +214,8 @@ func WithSequence(msg *message.Message) (*Envelope, error) {
 // safe for concurrent use and must not modify the message, although the envelope may share the
 // message's payload. Set the envelope's Time from the message, or leave it zero. Do not use
 // time.Now, because a reply that waited in a backlog would then appear to have missed a saga's
-// deadline.
+// deadline. Return the same ID and partition key for every delivery of a message, because retries
+// are counted by them.
 //
 // An error is a contract break. So is an envelope without an ID, because the inbox could not
 // deduplicate it. Errors are logged, with any payload data quoted by wrapped encoding/json errors

@@ -18,6 +18,8 @@ const MaxCounted = 100_000
 // Attempt is one counted call of a handler.
 type Attempt struct {
 	Key Key
+	// PartitionKey distinguishes events with the same Key; see [NewMemoryCounter].
+	PartitionKey string
 	// Number counts from 1.
 	Number int
 	// Past has the earlier failures, oldest first. [Attempt.End] adds that of this attempt.
@@ -38,8 +40,17 @@ type Counter struct {
 	open  openAttempts
 	debts *debts
 
+	byPartitionKey bool // the store distinguishes partition keys
+
 	mu        sync.Mutex
-	revisions *recent.Map[Key, int] // of redriven events, when their count began
+	revisions *recent.Map[countKey, int] // of redriven events, when their count began
+}
+
+func (c *Counter) keyOf(a *Attempt) countKey {
+	if !c.byPartitionKey {
+		return countKey{event: a.Key}
+	}
+	return countKey{event: a.Key, partitionKey: a.PartitionKey}
 }
 
 // Peek reads what crashes have left of an event's attempts. It counts nothing.
@@ -47,10 +58,10 @@ func (c *Counter) Peek(ctx context.Context, a *Attempt) (err error) {
 	if c.store.interrupted == nil {
 		return nil
 	}
-	if err := c.debts.pay(ctx, a.Key); err != nil { // otherwise the attempt would look like a crash
+	if err := c.debts.pay(ctx, c.keyOf(a)); err != nil { // otherwise the attempt would look like a crash
 		return Uncounted(fmt.Errorf("give back attempt: %w", err))
 	}
-	a.Past, a.Crashes, err = c.store.interrupted(ctx, a.Key)
+	a.Past, a.Crashes, err = c.store.interrupted(ctx, c.keyOf(a))
 	a.peeked = err == nil
 	if err != nil && !errors.Is(err, event.ErrContract) { // Begin reports a contract break
 		return Uncounted(fmt.Errorf("look for crashes: %w", err))
@@ -67,11 +78,11 @@ func (c *Counter) Begin(ctx context.Context, p *Policy, a *Attempt) error {
 	if a.Key.ID == "" {
 		return nil
 	}
-	a.open = c.open.enter(ctx, a.Key)
+	a.open = c.open.enter(ctx, c.keyOf(a))
 	a.began = time.Now()
 	err := c.begin(ctx, p, a)
 	if err != nil && a.open {
-		c.open.leave(a.Key)
+		c.open.leave(c.keyOf(a))
 	}
 	return err
 }
@@ -95,7 +106,7 @@ func (c *Counter) begin(ctx context.Context, p *Policy, a *Attempt) error {
 		return nil
 	}
 	a.Number = n - 1
-	c.giveBack(ctx, a.Key)
+	c.giveBack(ctx, c.keyOf(a))
 	if left {
 		return Uncounted(errStillRuns)
 	}
@@ -104,12 +115,12 @@ func (c *Counter) begin(ctx context.Context, p *Policy, a *Attempt) error {
 
 // count first gives back the event's latest attempt, if that has failed before.
 func (c *Counter) count(ctx context.Context, a *Attempt) (int, error) {
-	if err := c.debts.pay(ctx, a.Key); err != nil {
+	if err := c.debts.pay(ctx, c.keyOf(a)); err != nil {
 		return 0, err
 	}
-	n, err := c.store.begin(ctx, a.Key)
+	n, err := c.store.begin(ctx, c.keyOf(a))
 	if err != nil && a.peeked {
-		c.debts.add(a.Key, debt{doubtful: true, crashesBefore: a.Crashes})
+		c.debts.add(c.keyOf(a), debt{doubtful: true, crashesBefore: a.Crashes})
 	}
 	return n, err
 }
@@ -123,16 +134,16 @@ func (c *Counter) readPast(ctx context.Context, a *Attempt) {
 	}
 	if a.Past == nil {
 		var err error
-		if a.Past, err = c.store.failures(ctx, a.Key); err != nil {
+		if a.Past, err = c.store.failures(ctx, c.keyOf(a)); err != nil {
 			return
 		}
 	}
 	if !c.store.inMemory && (len(a.Past) == 0 || a.Past[len(a.Past)-1].Attempt < previous) {
-		_ = c.store.failed(ctx, a.Key, event.Failure{Attempt: previous, Time: time.Now().UTC(), Class: event.ClassTransient, Reason: NoResult})
+		_ = c.store.failed(ctx, c.keyOf(a), event.Failure{Attempt: previous, Time: time.Now().UTC(), Class: event.ClassTransient, Reason: NoResult})
 	}
 }
 
-func (c *Counter) giveBack(ctx context.Context, k Key) {
+func (c *Counter) giveBack(ctx context.Context, k countKey) {
 	if err := c.store.giveBack(context.WithoutCancel(ctx), k); err != nil {
 		c.debts.add(k, debt{})
 	}
@@ -146,19 +157,19 @@ func (a *Attempt) End(ctx context.Context, v Verdict) {
 	}
 	a.begun = false
 	if a.open {
-		defer a.counter.open.leave(a.Key)
+		defer a.counter.open.leave(a.counter.keyOf(a))
 	}
 	switch c := a.counter; {
 	case v.Action == Ack && a.Number > 1 && isHeld(ctx): // the inbox replays it, and its earlier attempts still count
-		c.giveBack(ctx, a.Key)
+		c.giveBack(ctx, c.keyOf(a))
 	case v.Action == Ack:
 		a.forget(ctx)
 	case !v.Counts:
-		c.giveBack(ctx, a.Key)
+		c.giveBack(ctx, c.keyOf(a))
 	case c.store.failed != nil:
 		f := failure(ctx, a.Number, v.Cause)
 		a.Past = AppendFailure(slices.Clone(a.Past), f)
-		_ = c.store.failed(context.WithoutCancel(ctx), a.Key, f) // only the dead letter needs it
+		_ = c.store.failed(context.WithoutCancel(ctx), c.keyOf(a), f) // only the dead letter needs it
 	}
 }
 
@@ -179,7 +190,7 @@ func (a *Attempt) Abandon(ctx context.Context) {
 // forget deletes the count, because no attempt follows. Nothing reads it again, so an error is ignored.
 func (a *Attempt) forget(ctx context.Context) {
 	if a.counter != nil {
-		_ = a.counter.store.forget(context.WithoutCancel(ctx), a.Key)
+		_ = a.counter.store.forget(context.WithoutCancel(ctx), a.counter.keyOf(a))
 	}
 }
 
@@ -189,9 +200,9 @@ func (a *Attempt) history(ctx context.Context) (began time.Time, all []event.Fai
 	if a.counter == nil {
 		return began, nil
 	}
-	store := &a.counter.store
+	store, key := &a.counter.store, a.counter.keyOf(a)
 	if store.first != nil {
-		if at, err := store.first(ctx, a.Key); err == nil {
+		if at, err := store.first(ctx, key); err == nil {
 			began = at.UTC()
 		}
 	}
@@ -200,7 +211,7 @@ func (a *Attempt) history(ctx context.Context) (began time.Time, all []event.Fai
 	}
 	all = a.Past // a copy of the event may have deleted the stored failures meanwhile
 	if store.failures != nil {
-		if found, err := store.failures(ctx, a.Key); err == nil && len(found) >= len(all) {
+		if found, err := store.failures(ctx, key); err == nil && len(found) >= len(all) {
 			all = found
 		}
 	}
@@ -227,11 +238,11 @@ func (c *Counter) Mark(ctx context.Context, a *Attempt) error {
 }
 
 // Unmark stores that a call was no crash. The event's earlier crashes remain.
-func (c *Counter) Unmark(ctx context.Context, k Key) { c.giveBack(ctx, k) }
+func (c *Counter) Unmark(ctx context.Context, k Key) { c.giveBack(ctx, countKey{event: k}) }
 
 // Forget deletes all marks of an event that is done. Nothing reads them again, so an error is ignored.
 func (c *Counter) Forget(ctx context.Context, k Key) {
-	_ = c.store.forget(context.WithoutCancel(ctx), k)
+	_ = c.store.forget(context.WithoutCancel(ctx), countKey{event: k})
 }
 
 // Peeked reports whether [Counter.Peek] has read the event's count. It has not if the store cannot count the event.

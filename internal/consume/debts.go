@@ -18,7 +18,7 @@ type debts struct {
 	paying chan struct{} // has an element during a payment, so that no debt is paid twice
 
 	mu   sync.Mutex
-	owed map[Key]debt
+	owed map[countKey]debt
 }
 
 // debt is one attempt. It is doubtful if its count has ended with an error: the database may have counted it
@@ -29,10 +29,10 @@ type debt struct {
 }
 
 func newDebts(store *abilities) *debts {
-	return &debts{store: store, added: make(chan struct{}, 1), paying: make(chan struct{}, 1), owed: make(map[Key]debt)}
+	return &debts{store: store, added: make(chan struct{}, 1), paying: make(chan struct{}, 1), owed: make(map[countKey]debt)}
 }
 
-func (d *debts) add(k Key, owed debt) {
+func (d *debts) add(k countKey, owed debt) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if len(d.owed) < MaxCounted {
@@ -44,7 +44,7 @@ func (d *debts) add(k Key, owed debt) {
 	}
 }
 
-func (d *debts) find(k Key) (owed debt, found bool) {
+func (d *debts) find(k countKey) (owed debt, found bool) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	owed, found = d.owed[k]
@@ -52,7 +52,7 @@ func (d *debts) find(k Key) (owed debt, found bool) {
 }
 
 // pay returns nil if the event has no debt any more.
-func (d *debts) pay(ctx context.Context, k Key) error {
+func (d *debts) pay(ctx context.Context, k countKey) error {
 	if _, found := d.find(k); !found {
 		return nil
 	}
@@ -75,7 +75,7 @@ func (d *debts) pay(ctx context.Context, k Key) error {
 	return nil
 }
 
-func (d *debts) giveBack(ctx context.Context, k Key, owed debt) error {
+func (d *debts) giveBack(ctx context.Context, k countKey, owed debt) error {
 	if owed.doubtful {
 		if _, crashes, err := d.store.interrupted(ctx, k); err != nil || crashes <= owed.crashesBefore {
 			return err

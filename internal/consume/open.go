@@ -14,7 +14,7 @@ const interruptedPatience = time.Second
 // openAttempts has the attempts of this process that have begun and not ended.
 type openAttempts struct {
 	mu  sync.Mutex
-	all map[Key]openAttempt
+	all map[countKey]openAttempt
 }
 
 type openAttempt struct {
@@ -23,7 +23,7 @@ type openAttempt struct {
 }
 
 // enter notes an attempt. It returns false, and notes nothing, if another one is still open.
-func (o *openAttempts) enter(ctx context.Context, k Key) bool {
+func (o *openAttempts) enter(ctx context.Context, k countKey) bool {
 	entered, ended := o.try(ctx, k)
 	if ended == nil {
 		return entered
@@ -38,7 +38,7 @@ func (o *openAttempts) enter(ctx context.Context, k Key) bool {
 }
 
 // try returns a channel if the other attempt is interrupted.
-func (o *openAttempts) try(ctx context.Context, k Key) (entered bool, ended <-chan struct{}) {
+func (o *openAttempts) try(ctx context.Context, k countKey) (entered bool, ended <-chan struct{}) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	other, open := o.all[k]
@@ -52,7 +52,7 @@ func (o *openAttempts) try(ctx context.Context, k Key) (entered bool, ended <-ch
 	return !open, other.ended
 }
 
-func (o *openAttempts) leave(k Key) {
+func (o *openAttempts) leave(k countKey) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	if ended := o.all[k].ended; ended != nil {

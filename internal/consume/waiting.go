@@ -72,7 +72,7 @@ func parkedAttempts(ctx context.Context) int {
 
 // forgetBeforeRedrive deletes a count in memory that is older than the event's latest redrive. It is
 // left if another process or an operator has written the dead letter.
-func (c *Counter) forgetBeforeRedrive(ctx context.Context, k Key, p *Parked) {
+func (c *Counter) forgetBeforeRedrive(ctx context.Context, k countKey, p *Parked) {
 	if !c.store.inMemory || p.Revision == 0 {
 		return
 	}
@@ -91,7 +91,7 @@ func (c *Counter) countOn(ctx context.Context, a *Attempt) (int, error) {
 	if s == nil {
 		return c.count(ctx, a)
 	}
-	c.forgetBeforeRedrive(ctx, a.Key, &s.Parked)
+	c.forgetBeforeRedrive(ctx, c.keyOf(a), &s.Parked)
 	n, err := c.count(ctx, a)
 	w := s.Parked.Waiting
 	if err != nil || w == nil || n > w.Attempts {
@@ -100,11 +100,11 @@ func (c *Counter) countOn(ctx context.Context, a *Attempt) (int, error) {
 	a.Past = nil
 	for _, f := range w.Failures {
 		if f.Attempt >= n && c.store.failed != nil {
-			_ = c.store.failed(ctx, a.Key, f) // only the dead letter needs it
+			_ = c.store.failed(ctx, c.keyOf(a), f) // only the dead letter needs it
 		}
 	}
 	for missing := w.Attempts + 1 - n; missing > 0 && err == nil; missing-- {
-		n, err = c.store.begin(ctx, a.Key)
+		n, err = c.store.begin(ctx, c.keyOf(a))
 	}
 	return max(n, w.Attempts+1), err // the count may have been deleted again meanwhile
 }

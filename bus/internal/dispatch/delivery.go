@@ -1,6 +1,7 @@
 package dispatch
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"sync/atomic"
@@ -63,7 +64,7 @@ func (d *delivery) replayed() bool { return d.state.Parked.Sequence != 0 }
 func (d *delivery) beginAttempt(tracer *consume.Tracer) consume.Span {
 	span := tracer.Start(d.msg)
 	d.ctx = d.msg.Context()
-	d.attempt = consume.Attempt{Key: consume.KeyOf(d.msg), Number: consume.Deliveries(d.ctx)}
+	d.attempt = consume.Attempt{Key: consume.KeyOf(d.msg), PartitionKey: partitionKeyOf(d.msg), Number: consume.Deliveries(d.ctx)}
 	return span
 }
 
@@ -122,6 +123,19 @@ func envelopeOf(msg *message.Message) *event.Envelope {
 		return env
 	}
 	return &event.Envelope{ID: msg.UUID}
+}
+
+// partitionKeyOf returns the key of msg for use in memory. Unlike [transport.EventKey], it does not
+// shorten a long or binary key, which would allocate for every message.
+func partitionKeyOf(msg *message.Message) string {
+	key := cmp.Or(envelopeOf(msg).PartitionKey, transport.Key(msg))
+	if key != "" {
+		return key
+	}
+	if broker, ok := transport.FromContext(msg.Context()); ok {
+		return broker.Key
+	}
+	return ""
 }
 
 func typeOf(msg *message.Message) string {
