@@ -37,7 +37,7 @@ func (s *AuditLog) NoteAll(ctx context.Context, tx *sql.Tx, by, why, action stri
 	if len(events) == 0 {
 		return nil
 	}
-	text, args := insertRows(intoAudit, `(?, ?, ?, ?, ?, ?, ?, ?, ?, {now})`, "", events, func(p *Parked) []any {
+	text, args := insertSet(s.run, intoAudit, `(?, ?, ?, ?, ?, ?, ?, ?, ?, {now})`, "", events, func(p *Parked) []any {
 		return []any{by, why, action, p.Group, p.Topic, p.Key, p.Source, p.ID, detail(p)}
 	})
 	_, err := s.run.Exec(ctx, tx, text, args...)

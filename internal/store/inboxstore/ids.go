@@ -27,7 +27,7 @@ func (s *IDs) insertID(ctx context.Context, tx *sql.Tx, e Event, place int64) (b
 // insertUnhandled locks and stores the ids of events that have had no effect. It returns false if all ids
 // are stored already.
 func (s *IDs) insertUnhandled(ctx context.Context, tx *sql.Tx, events []Event) (bool, error) {
-	text, args := insertRows(`INSERT INTO seambus_inbox (grp, source, event_id, topic, partition_key, place, stale, handled_at)`,
+	text, args := insertSet(s.run, `INSERT INTO seambus_inbox (grp, source, event_id, topic, partition_key, place, stale, handled_at)`,
 		`(?, ?, ?, ?, ?, ?, 1, {now})`, unlessKnown, events, func(e Event) []any { return []any{e.Group, e.Source, e.ID, e.Topic, e.Key, e.Place} })
 	return s.run.change(ctx, tx, text, args...)
 }

@@ -48,7 +48,7 @@ func (s *Lanes) lockLanes(ctx context.Context, tx *sql.Tx, lanes ...Lane) error 
 
 // lockAs is lockLanes with the state and the time for missing rows.
 func (s *Lanes) lockAs(ctx context.Context, tx *sql.Tx, missing string, lanes []Lane) error {
-	text, args := insertRows(`INSERT INTO seambus_held (grp, topic, partition_key, since, state, not_before)`, `(?, ?, ?, {now}, `+missing+`)`,
+	text, args := insertSet(s.run, `INSERT INTO seambus_held (grp, topic, partition_key, since, state, not_before)`, `(?, ?, ?, {now}, `+missing+`)`,
 		` ON CONFLICT (grp, topic, partition_key) DO UPDATE SET touched = seambus_held.touched + 1`,
 		slices.Compact(slices.SortedFunc(slices.Values(lanes), Lane.Compare)), func(l Lane) []any { return []any{l.Group, l.Topic, l.Key} })
 	_, err := s.run.Exec(ctx, tx, text, args...)

@@ -4,6 +4,7 @@ import (
 	"crypto/rand"
 	"database/sql"
 	"fmt"
+	"slices"
 	"testing"
 	"time"
 
@@ -113,4 +114,51 @@ func TestSetsOfAllSizesShareTheirPlans(t *testing.T) {
 		t.Errorf("%d prepared statements after a large set, want the %d of a small one", large, small)
 	}
 	dialecttest.WantKeptPlans(t, db, func() { replay(20) })
+}
+
+// A redrive is rare, so its sessions have no plans yet. A statement with parameters for each dead letter
+// would be planned for each page. The values contain the special characters of an array literal.
+func TestRedrivesOfAllSizesShareTheirStatements(t *testing.T) {
+	t.Parallel()
+	ctx, db := t.Context(), dialecttest.Postgres(t).Migrated(t, dialect.SetInbox)
+	db.SetMaxOpenConns(1)
+	of, err := dialect.For(db)
+	check(t, err)
+	s, err := store.Open(ctx, db, of, sql.LevelDefault)
+	check(t, err)
+	redrive := func(names ...string) (statements int) {
+		var letters []*store.Parked
+		for _, name := range names {
+			p := &store.Parked{Lane: name, State: "dead", Holds: true}
+			p.DeadLetter = event.DeadLetter{Group: "search", Topic: "orders", ID: name, Key: name, Message: new(message.Message)}
+			check(t, s.Parked.Put(ctx, db, p))
+			check(t, db.QueryRowContext(ctx, `SELECT max(seq) FROM seambus_parked`).Scan(&p.Sequence))
+			letters = append(letters, p)
+		}
+		tx, err := db.BeginTx(ctx, nil)
+		check(t, err)
+		check(t, s.Parked.ChangeAll(ctx, tx, letters, store.Redrive, func() error {
+			check(t, s.Parked.Decide(ctx, tx, store.Redrive, letters...))
+			return s.Audit.NoteAll(ctx, tx, "ada", "why?", "redrive", letters, func(p *store.Parked) string { return p.ID })
+		}))
+		check(t, tx.Commit())
+		check(t, db.QueryRowContext(ctx, `SELECT count(*) FROM pg_prepared_statements`).Scan(&statements))
+		return statements
+	}
+	names := []string{"first", "second", "NULL", `a","b`, `\`, "{}", " ä "}
+	if small, large := redrive(names[:2]...), redrive(names[2:]...); large != small {
+		t.Errorf("%d prepared statements after a large set, want the %d of a small one", large, small)
+	}
+	audit, err := s.Audit.List(ctx, 0, 100)
+	check(t, err)
+	due, err := s.Lanes.Due(ctx, "search", "orders", 100)
+	check(t, err)
+	if len(audit) != len(names) || len(due) != len(names) {
+		t.Fatalf("%d audit entries and %d due keys, want %d of each", len(audit), len(due), len(names))
+	}
+	for i, a := range audit {
+		if name := names[i]; a.ID != name || a.Key != name || a.Detail != name || a.Source != "" || !slices.Contains(due, name) {
+			t.Errorf("%q has the audit entry %+v, and the due keys are %q", name, a, due)
+		}
+	}
 }

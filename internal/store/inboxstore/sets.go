@@ -1,6 +1,7 @@
 package inboxstore
 
 import (
+	"fmt"
 	"math/bits"
 	"slices"
 	"strconv"
@@ -86,6 +87,30 @@ func insertRows[T any](start, row, end string, all []T, values func(T) []any) (s
 		before = `, `
 	}
 	return q.String() + end, q.Args
+}
+
+// insertSet is [insertRows] for values that are strings or int64. PostgreSQL receives one array per
+// column, because it needs longer to parse and plan hundreds of parameters than to insert their rows.
+func insertSet[T any](s *database, start, row, end string, all []T, values func(T) []any) (string, []any) {
+	if s.Name() != dialect.Postgres || len(all) == 1 {
+		return insertRows(start, row, end, all, values)
+	}
+	rows := each(all, values)
+	var arrays, columns []string
+	var args []any
+	for i, first := range rows[0] {
+		var array dialect.Array
+		for _, r := range rows {
+			array.Add(fmt.Sprint(r[i]))
+		}
+		n, kind := strconv.Itoa(i+1), "bigint"
+		if _, isText := first.(string); isText {
+			kind = "text"
+		}
+		arrays, columns, args = append(arrays, `{array $`+n+` AS `+kind+`}`), append(columns, `c`+n), append(args, array.String())
+		row = strings.Replace(row, `?`, `c`+n, 1)
+	}
+	return start + ` SELECT ` + row[1:len(row)-1] + ` FROM unnest(` + strings.Join(arrays, `, `) + `) AS r (` + strings.Join(columns, `, `) + `)` + end, args
 }
 
 // each converts each element with the given function.
