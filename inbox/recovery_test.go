@@ -65,7 +65,7 @@ SELECT $1, $2, concat('later ', n), 'orders', 'busy', {now} FROM `+dialecttest.N
 type counted struct {
 	*bundle
 
-	all, onLanes, onIDs atomic.Int64
+	all, onLanes, onIDs, releases atomic.Int64
 }
 
 func newCounted(t *testing.T, d dialecttest.Database) *counted {
@@ -78,6 +78,9 @@ func newCounted(t *testing.T, d dialecttest.Database) *counted {
 		}
 		if strings.Contains(text, "seambus_inbox") {
 			c.onIDs.Add(1)
+		}
+		if strings.HasPrefix(text, "DELETE") && strings.Contains(text, "seambus_held") {
+			c.releases.Add(1)
 		}
 		return nil
 	}})
@@ -170,6 +173,36 @@ func TestReplayLeasesManyKeysOnlyWhileItsHandlersAreQuick(t *testing.T) {
 		await.Virtual(time.Minute)
 		if n, held := calls.Load(), one[int](t, c.db, `SELECT count(*) FROM seambus_held`); n != keys || held != 0 {
 			t.Errorf("%d calls and %d held keys, want %d and none", n, held, keys)
+		}
+	})
+}
+
+// The handlers return one by one, a millisecond apart. The last one hangs, which must not keep the other keys blocked.
+func TestKeysWithOneEventAreReleasedTogether(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		const keys = 60
+		c := newCounted(t, dialecttest.SQLite(t))
+		c.db.SetMaxOpenConns(1)
+		must(t, c.in.Repair(t.Context(), group, "orders", pastOfKeys("e", keys), "ada", "missed"))
+		c.releases.Store(0)
+		var calls atomic.Int64
+		release := make(chan struct{})
+		replayOf(t, c.bundle, keys, func(*message.Message) {
+			if n := calls.Add(1); n < keys {
+				await.Work(time.Duration(n) * time.Millisecond)
+			} else {
+				<-release
+			}
+		})
+		held := func() int { return one[int](t, c.db, `SELECT count(*) FROM seambus_held`) }
+		await.Virtual(200 * time.Millisecond)
+		if n := c.releases.Load(); n > keys/4 || held() != 1 {
+			t.Errorf("%d statements have released %d keys, want at most %d for all but one", n, keys-held(), keys/4)
+		}
+		close(release)
+		if synctest.Wait(); held() != 0 {
+			t.Error("the last key waits for others")
 		}
 	})
 }

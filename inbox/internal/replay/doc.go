@@ -8,7 +8,7 @@
 //
 // Read the files in this order: set.go has the replays of one inbox and wakes them; replay.go finds
 // and leases the due keys of one subscription; line.go reads the first events of many keys at once;
-// key.go delivers one event and renews the lease;
+// key.go delivers one event and renews the lease; end.go releases the keys that have no more work;
 // alone.go lets the other events go on beside a failing one if the transport keeps no order;
 // survey.go lets the idle replays of a process share their polls.
 package replay

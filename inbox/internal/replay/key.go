@@ -37,6 +37,7 @@ func (r *replay) run(k *key, head *inboxstore.Head) {
 		return
 	}
 	r.steps.Worked()
+	k.steps++
 	r.advance(0, k)
 }
 

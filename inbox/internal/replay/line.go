@@ -1,7 +1,6 @@
 package replay
 
 import (
-	"database/sql"
 	"sync"
 	"time"
 
@@ -25,6 +24,7 @@ type key struct {
 
 	renew *time.Ticker // one ticker for all events of the key
 	late  bool         // it has got no slot in time, and goes back to the group
+	steps int          // since it was leased
 }
 
 // line counts the leased keys, and has those whose first event must be read.
@@ -33,10 +33,12 @@ type line struct {
 
 	mu      sync.Mutex
 	leased  int
-	ahead   int    // how many keys may be leased beyond the slots
-	waiting int    // for a slot
-	unread  []*key // in the order of their arrival
-	reading bool   // a goroutine calls take until it gets no keys
+	ahead   int     // how many keys may be leased beyond the slots
+	waiting int     // for a slot
+	unread  []*key  // in the order of their arrival
+	reading bool    // a goroutine calls take until it gets no keys
+	ending  int     // leased keys that have no more work
+	open    *endSet // the set that such keys join, or nil
 }
 
 // lease counts keys that are leased, or released if n is negative. It returns the limit for leased keys, and
@@ -125,9 +127,7 @@ func (r *replay) read(keys []*key) {
 		r.keys.Go(func() { r.run(k, head) })
 	}
 	if len(ended) > 0 {
-		r.keys.Go(func() { // it may wait for locks
-			r.leave(r.Transact(r.taking, func(tx *sql.Tx) error { return r.Store.Lanes.EndReplay(r.taking, tx, leasesOf(ended)...) }), ended...)
-		})
+		r.end(ended)
 	}
 }
 

@@ -26,6 +26,28 @@
   package: inbox
   test: TestReplayLeasesManyKeysOnlyWhileItsHandlersAreQuick
 
+- promise: A replay releases keys with one event together.
+  file: inbox/internal/replay/end.go
+  old: '= 50 * time.Millisecond'
+  new: '= 0'
+  package: inbox
+  test: TestKeysWithOneEventAreReleasedTogether
+
+- promise: A busy key is released without waiting for other keys.
+  file: inbox/internal/replay/end.go
+  old: 'k.steps != 1'
+  new: 'k.steps == 0'
+  package: inbox/internal/replay
+  test: TestOnlyKeysWithOneEventWaitForOthers
+
+- promise: Redrives of all sizes share their statements on PostgreSQL.
+  file: internal/store/inboxstore/sets.go
+  old: '|| len(all) == 1 {'
+  new: '|| len(all) > 0 {'
+  package: internal/store/inboxstore
+  test: TestRedrivesOfAllSizesShareTheirStatements
+  level: all
+
 - promise: A large stored event reaches its handler whole.
   file: inbox/internal/replay/key.go
   old: 'if first.Partial {'

@@ -1,0 +1,78 @@
+package replay
+
+import (
+	"database/sql"
+	"slices"
+	"time"
+
+	"github.com/seambus/seambus/internal/store/inboxstore"
+)
+
+// After a redrive, most keys have a single event, and the transaction that releases a few of them costs
+// more than their handlers. So such keys wait briefly for the other leased keys, and share that
+// transaction. A key with several events never waits: if it is busy, it would receive new events
+// meanwhile, and never be released.
+
+// endLinger is the longest time that a key waits for others.
+const endLinger = 50 * time.Millisecond
+
+// endSet contains keys that are released together.
+type endSet struct {
+	keys   []*key
+	closed chan struct{} // closed when no further keys may join
+}
+
+// join adds keys to the open set. If that set is new, join returns it, and the caller must release it.
+func (l *line) join(keys []*key) (created *endSet) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.open == nil {
+		created = &endSet{closed: make(chan struct{})}
+		l.open = created
+	}
+	set := l.open
+	set.keys, l.ending = append(set.keys, keys...), l.ending+len(keys)
+	// The set counts toward the limit for leased keys, so it must leave enough of them to keep the slots busy.
+	full := len(set.keys) >= l.ahead/2
+	if full || l.ending >= l.leased || slices.ContainsFunc(keys, func(k *key) bool { return k.steps != 1 }) {
+		close(set.closed)
+		l.open = nil
+	}
+	return created
+}
+
+// seal returns the keys of set. No further keys join it.
+func (l *line) seal(set *endSet) []*key {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.open == set {
+		l.open = nil
+	}
+	return set.keys
+}
+
+// ended counts keys whose transaction has ended.
+func (l *line) ended(n int) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.ending -= n
+}
+
+// end releases keys that have no more work. It does so in the background, because it may wait for locks.
+func (r *replay) end(keys []*key) {
+	set := r.line.join(keys)
+	if set == nil {
+		return
+	}
+	r.keys.Go(func() {
+		select {
+		case <-set.closed:
+		case <-time.After(endLinger):
+		case <-r.taking.Done():
+		}
+		for some := range slices.Chunk(r.line.seal(set), inboxstore.MaxSet) {
+			r.leave(r.Transact(r.taking, func(tx *sql.Tx) error { return r.Store.Lanes.EndReplay(r.taking, tx, leasesOf(some)...) }), some...)
+			r.line.ended(len(some))
+		}
+	})
+}
