@@ -128,7 +128,7 @@ func TestEventsThatShareAnIDHaveTheirOwnRetryLimits(t *testing.T) {
 		}, bus.WithRetry(middleware.RetryPolicy{MaxAttempts: 3, InitialDelay: 100 * time.Millisecond, Jitter: func() float64 { return 0.5 }}))
 		defer start(t, b).stop()
 		sendRows(t, f, snapshotRows, snapshotRow{"a", "1"})
-		time.Sleep(125 * time.Millisecond) // between the second and third attempts of a
+		await.Virtual(125 * time.Millisecond) // between the second and third attempts of a
 		sendRows(t, f, snapshotRows, snapshotRow{"b", "2"})
 		awaitRows(t, f, 0, 2)
 
