@@ -16,16 +16,28 @@ import (
 
 const rounds = 8
 
-// timeOf returns how long a subscription needs in virtual time for some events of each key. A
-// transaction costs rest, and the handler needs call for each event.
-func timeOf(t *testing.T, batches bool, keys int, rest, call time.Duration) (took time.Duration, transactions int64) {
+// drain describes, in virtual time, how a subscription handled a backlog.
+type drain struct {
+	// half is the time for the first half of the events. Unlike took, it does not depend on which
+	// keys the scheduler prefers, because until then enough keys have a backlog to fill every slot.
+	half         time.Duration
+	took         time.Duration
+	transactions int64
+}
+
+// timeOf lets a subscription handle some events of each key. A transaction costs rest, and the
+// handler needs call for each event.
+func timeOf(t *testing.T, batches bool, keys int, rest, call time.Duration) (d drain) {
 	synctest.Test(t, func(t *testing.T) {
 		var begun, handled, wanted atomic.Int64
-		finished := make(chan time.Time, 1)
+		halfway, finished := make(chan time.Time, 1), make(chan time.Time, 1)
 		begin := func() { begun.Add(1); await.Work(rest) }
 		handle := func(context.Context, placed) error {
 			await.Work(call)
-			if handled.Add(1) == wanted.Load() {
+			switch handled.Add(1) {
+			case int64(keys + keys*rounds/2):
+				halfway <- time.Now()
+			case wanted.Load():
 				finished <- time.Now()
 			}
 			return nil
@@ -51,22 +63,23 @@ func timeOf(t *testing.T, batches bool, keys int, rest, call time.Duration) (too
 		}
 		run(1, 1) // the bus learns the times
 		begun.Store(0)
-		took = run(2, 1+rounds)
-		transactions = begun.Load()
+		began := time.Now()
+		d.took = run(2, 1+rounds)
+		d.half, d.transactions = (<-halfway).Sub(began), begun.Load()
 		if err := r.stop(); err != nil {
 			t.Fatal(err)
 		}
 	})
-	return took, transactions
+	return d
 }
 
 func TestEachWithSlowCallsIsNoSlowerThanHandle(t *testing.T) {
 	t.Parallel()
 	const rest, call = 2 * time.Millisecond, 10 * time.Millisecond
 	for _, keys := range []int{1, 4, 12, 16, 200} {
-		single, _ := timeOf(t, false, keys, rest, call)
-		each, _ := timeOf(t, true, keys, rest, call)
-		if each > single+rest+call { // the last event may begin one round later, depending on which key goes first
+		single := timeOf(t, false, keys, rest, call).half
+		each := timeOf(t, true, keys, rest, call).half
+		if each > single {
 			t.Errorf("%d keys: Each needs %v, and Handle %v", keys, each, single)
 		}
 	}
@@ -75,7 +88,7 @@ func TestEachWithSlowCallsIsNoSlowerThanHandle(t *testing.T) {
 func TestEachWithQuickCallsFillsItsBatches(t *testing.T) {
 	t.Parallel()
 	const keys = bus.DefaultBatchSize
-	_, transactions := timeOf(t, true, keys, 2*time.Millisecond, 100*time.Microsecond)
+	transactions := timeOf(t, true, keys, 2*time.Millisecond, 100*time.Microsecond).transactions
 	if want := int64(rounds * keys / bus.DefaultBatchSize); transactions > want+2 {
 		t.Errorf("%d transactions, want about %d", transactions, want)
 	}
@@ -84,7 +97,8 @@ func TestEachWithQuickCallsFillsItsBatches(t *testing.T) {
 func TestEachDividesABacklogIntoSmallerBatches(t *testing.T) {
 	t.Parallel()
 	const keys, rest, call = 2 * bus.DefaultBatchSize, 10 * time.Millisecond, time.Millisecond
-	took, transactions := timeOf(t, true, keys, rest, call)
+	d := timeOf(t, true, keys, rest, call)
+	took, transactions := d.took, d.transactions
 	if full := rounds * (rest + bus.DefaultBatchSize*call); took > full*3/4 {
 		t.Errorf("the backlog took %v, and would take %v in full batches", took, full)
 	}
