@@ -33,9 +33,11 @@ func (a *App) Serve(ctx context.Context, address string, handler http.Handler) e
 // serves TLS if TLSConfig is set, in which case TLSConfig must contain the certificate. Do not
 // start or stop the server yourself.
 //
-// By default, ReadHeaderTimeout is 10 seconds, IdleTimeout is 2 minutes, and errors go to the app's
-// logger. IdleTimeout should be longer than your load balancer's. As in net/http, ReadTimeout
-// replaces both defaults, and a negative duration means no limit.
+// If you leave them unset, ReadHeaderTimeout is 10 seconds and IdleTimeout is 2 minutes. If you set
+// ReadTimeout, it becomes the default for these two timeouts, as in net/http. A negative duration
+// means no limit. Keep IdleTimeout longer than your load balancer's idle timeout.
+//
+// If ErrorLog is nil, the server's errors go to the app's logger.
 func (a *App) ServeWith(ctx context.Context, server *http.Server) error {
 	if server == nil {
 		return errors.Join(errors.New("seambus: server is nil"), a.Close())

@@ -33,8 +33,8 @@ func (a App) Run(ctx context.Context) error { return a.RunWith(ctx, nil) }
 //  3. Running handlers and requests have another drain_timeout (30 seconds by default) to finish.
 //     Handlers are then canceled, and have five seconds to return. serve must end its own
 //     requests by then.
-//  4. Once serve has returned, the watchers stop, and the broker and databases are closed. Close
-//     does not wait for serve.
+//  4. Once serve has returned, the watchers stop, and the broker and databases are closed. If you
+//     call the app's Close method, this step happens even if serve is still running.
 //
 // serve can also be a batch job. If it returns nil on its own and the process runs a relay, RunWith
 // waits up to drain_timeout before step 1 for the events that this process recorded to be

@@ -227,7 +227,7 @@ func (x *examination) poolFits(p poolSize, room dbschema.Room) {
 	case p.size == 0:
 		x.warn("the pool has no connection limit, and "+allowed, "set one with db.SetMaxOpenConns", p.path()...)
 	case p.size > room.Connections && !p.programs:
-		x.wrong(fmt.Errorf("%d connections are more than the %d that the server allows for all its clients", p.size, room.Connections), p.path()...)
+		x.wrong(fmt.Errorf("pool size %d exceeds the server's limit of %d connections for all clients: lower the pool size, or raise that limit", p.size, room.Connections), p.path()...)
 	case 2*p.size > room.ForUser:
 		x.warn(fmt.Sprintf("two busy processes need %d connections, and %s", 2*p.size, allowed),
 			fmt.Sprintf("lower %s to %d, or raise the server's limit", p.setting(), max(1, room.ForUser/2)), p.path()...)

@@ -226,8 +226,8 @@ func (op *Operator) Messages(ctx context.Context, sequences ...int64) (map[int64
 
 // Rate returns the number of recently recorded events and the window, ending now, in which they
 // were counted. The window is one hour, or the span of the latest 3,000 events if that is shorter.
-// Deleted rows can't be counted, so the window never exceeds the retention, and is zero if
-// published rows are not kept.
+// Deleted rows can't be counted, so the window never exceeds the retention. If published rows are
+// not kept, the window is zero.
 func (op *Operator) Rate(ctx context.Context) (events int, within time.Duration, err error) {
 	rows, events, oldest, err := op.store.History.Recorded(ctx, dialect.RateRows, min(dialect.RateTime, op.cfg.retention))
 	if err != nil {

@@ -46,9 +46,10 @@ var errNilFunc = errors.New("a function is nil")
 // receives the zero state. A saga may have several such steps; the first event starts the instance.
 //
 // If an open instance receives a second start event, the Start step runs again, on the existing
-// state. A saga does not compare the versions of events, so none of its events becomes stale. An
-// instance keeps at most 100 early events, and records at most 100 late ones. Further ones become
-// dead letters.
+// state. A saga does not compare the versions of events, so none of its events becomes stale.
+//
+// An instance stores at most 100 events that arrive before it has started, and records at most 100
+// that arrive after it has finished. Further events become dead letters.
 func Start[S any, E event.Event](topic *event.Topic, id func(E) string, fn func(context.Context, *Instance[S], E) error) Step[S] {
 	s := On(topic, id, fn)
 	s.starts = true

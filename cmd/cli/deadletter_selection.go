@@ -59,7 +59,7 @@ func (f *letterFlags) checkSelection(c *cobra.Command) error {
 		errs = append(errs, errors.New("--erase with --id or --key also erases stale and discarded events, which --first and --confirm would exclude: omit those two flags"))
 	}
 	if f.order.Stale && f.first > 0 {
-		errs = append(errs, errors.New("--first cannot be used with --stale, because it would break the version order: select them with --key instead"))
+		errs = append(errs, errors.New("--first cannot be used with --stale, because it would break the version order: select the stale events with --key instead"))
 	}
 	if c.Flags().Changed("seq") {
 		f.filter = f.filter.Only(f.sequences...)
