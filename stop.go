@@ -36,19 +36,23 @@ func (a App) Run(ctx context.Context) error { return a.RunWith(ctx, nil) }
 //  4. Once serve has returned, the watchers stop, and the broker and databases are closed. If you
 //     call the app's Close method, this step happens even if serve is still running.
 //
-// serve can also be a batch job. If it returns nil on its own and the process runs a relay, RunWith
-// waits up to drain_timeout before step 1 for the events that this process recorded to be
-// published. It does not wait for scheduled events, and a signal ends the wait. If events remain,
-// RunWith returns [github.com/seambus/seambus/outbox.ErrUnpublished]. Do not rerun the job: the
-// events are committed, and the next relay will publish them.
+// serve can also be a batch job that records events and then returns nil. If the process runs a
+// relay, RunWith then delays step 1 until the job's events have been published, for at most
+// drain_timeout. It waits for all events that this process recorded, except scheduled ones. A
+// signal ends the wait. If events remain, RunWith returns
+// [github.com/seambus/seambus/outbox.ErrUnpublished]. Do not rerun the job: the events are
+// committed, and the next relay will publish them.
 //
 // A second signal terminates the process immediately, even if the program handles signals itself.
 // Signals within half a second of each other count as one.
 //
 // After a signal, your program may still need the databases, so step 4 is deferred until you cancel
-// ctx or call Close, even if RunWith has returned. In the meantime, watchers receive only the
-// events that other replicas fetch from the broker. Step 4 is not deferred if ctx can never be
+// ctx or call Close, even if RunWith has returned. Step 4 is not deferred if ctx can never be
 // canceled, as with [context.Background].
+//
+// While step 4 is deferred, watchers keep reading events from the inbox database. However, this
+// process has stopped copying events there from the broker, so new events reach its watchers only
+// if another replica is still running.
 func (a App) RunWith(ctx context.Context, serve func(ctx context.Context) error) error {
 	return shutdown.OwnerOf(a.Stack).Run(ctx, shutdown.Plan{Serve: serve, Service: true, Signals: a.notify, LeaveOpen: true})
 }

@@ -48,8 +48,9 @@ var errNilFunc = errors.New("a function is nil")
 // If an open instance receives a second start event, the Start step runs again, on the existing
 // state. A saga does not compare the versions of events, so none of its events becomes stale.
 //
-// An instance stores at most 100 events that arrive before it has started, and records at most 100
-// that arrive after it has finished. Further events become dead letters.
+// An instance stores at most 100 events that arrive before it has started. After it has finished,
+// it notes the type and ID of each event that has no [AfterEnd] step, also for at most 100 events.
+// Events beyond either limit become dead letters.
 func Start[S any, E event.Event](topic *event.Topic, id func(E) string, fn func(context.Context, *Instance[S], E) error) Step[S] {
 	s := On(topic, id, fn)
 	s.starts = true

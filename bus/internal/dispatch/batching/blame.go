@@ -74,7 +74,8 @@ func Contexts[E event.Event](ctx context.Context, events []E) ([]context.Context
 	contexts := make([]context.Context, len(events))
 	for i, index := range originalIndexes(b, events) {
 		if index < 0 {
-			return nil, fmt.Errorf("bus: event %d is not recognised as one of the batch: change events only after bus.Contexts, or inside bus.Each", i)
+			return nil, fmt.Errorf("bus: event %d cannot be matched to the original batch: "+
+				"modify an event only after calling bus.Contexts, or inside the function passed to bus.Each", i)
 		}
 		contexts[i] = &eventContext{Context: ctx, event: context.WithoutCancel(b.Messages[index].Context()), index: index} //nolint:fatcontext // siblings, not nested
 	}
