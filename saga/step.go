@@ -13,8 +13,8 @@ import (
 )
 
 // Step is a saga function together with its trigger. Create steps with [Start], [On], [AfterEnd],
-// [OnDeadline] and [Ignore]. A function is called again after a rollback, so it should change only
-// its instance and the database behind inbox.Tx.
+// [OnDeadline] and [Ignore]. The function is called again after a rollback, so it should only
+// change its instance and write through inbox.Tx.
 type Step[S any] struct {
 	trigger
 
@@ -42,28 +42,24 @@ const NoInstance = "\x00no instance"
 
 var errNilFunc = errors.New("a function is nil")
 
-// Start is like [On], but the event also starts the instance if it has not started. fn then
-// receives the zero state. A saga may have several such steps; the first event starts the instance.
+// Start is like [On], but the event also starts the instance if it has not started yet. In that
+// case, fn receives the zero state. If the instance is already open, fn receives the existing
+// state.
 //
-// If an open instance receives a second start event, the Start step runs again, on the existing
-// state. A saga does not compare the versions of events, so none of its events becomes stale.
-//
-// An instance stores at most 100 events that arrive before it has started. After it has finished,
-// it notes the type and ID of each event that has no [AfterEnd] step, also for at most 100 events.
-// Events beyond either limit become dead letters.
+// A saga may have several Start steps. Whichever of their events arrives first starts the instance.
 func Start[S any, E event.Event](topic *event.Topic, id func(E) string, fn func(context.Context, *Instance[S], E) error) Step[S] {
 	s := On(topic, id, fn)
 	s.starts = true
 	return s
 }
 
-// On calls fn for each event of type E whose instance is open. id must return the instance's ID, as
-// 1 to 255 bytes of printable text, or [NoInstance]. Any other value dead-letters the event.
+// On calls fn for each event of type E whose instance is open, which means started and not
+// finished. id must return the instance's ID, as 1 to 255 bytes of printable text, or [NoInstance].
+// Any other value dead-letters the event.
 //
-// An event that arrives before the instance has started is stored, and fn runs right after the
-// start step, in the same transaction. An error from fn then fails the start event, so an early
-// event that always fails prevents the start until fn is fixed or the event is erased. For events
-// that arrive after the instance has finished, see [AfterEnd].
+// If the event arrives before its instance has started, the saga stores the event and calls fn
+// after the Start step. See "Early events" in docs/reference/handling.md for errors and limits. If
+// the event arrives after its instance has finished, see [AfterEnd].
 func On[S any, E event.Event](topic *event.Topic, id func(E) string, fn func(context.Context, *Instance[S], E) error) Step[S] {
 	s := eventStep(onEvent, topic, fn)
 	if id == nil {
@@ -76,7 +72,8 @@ func On[S any, E event.Event](topic *event.Topic, id func(E) string, fn func(con
 	return s
 }
 
-// Ignore acknowledges the events of type E, and calls no step. Each type of a topic needs a step.
+// Ignore acknowledges events of type E without calling a function. Every event type of a topic
+// needs a step, so use Ignore for the types that the saga does not need:
 //
 //	saga.Ignore[Order, Shipped](Orders)
 func Ignore[S any, E event.Event](topic *event.Topic) Step[S] {
@@ -85,9 +82,12 @@ func Ignore[S any, E event.Event](topic *event.Topic) Step[S] {
 	return s
 }
 
-// AfterEnd calls fn instead of the [Start] or [On] of E if the instance has finished, for example
-// to refund a late payment. fn may record events and change the state. The instance stays finished.
-// By default the instance only records the type and ID of such an event.
+// AfterEnd calls fn for an event of type E that arrives after its instance has finished, for
+// example to refund a late payment. fn may record events and change the state, but the instance
+// stays finished. E must also have a [Start] or [On] step, which provides the instance's ID.
+//
+// Without an AfterEnd step, the instance only stores the type and ID of the late event. It does so
+// for up to 100 events, and further ones become dead letters.
 func AfterEnd[S any, E event.Event](topic *event.Topic, fn func(context.Context, *Instance[S], E) error) Step[S] {
 	return eventStep(afterEnd, topic, fn)
 }
@@ -111,8 +111,8 @@ func eventStep[S any, E event.Event](kind string, topic *event.Topic, fn func(co
 // OnDeadline calls fn when the deadline of this name has passed; see [Instance.SetDeadline]. The
 // name must match [a-z0-9][a-z0-9-]{0,29}.
 //
-// If an event that was recorded after the deadline arrives first, fn runs in that event's
-// transaction. An error from fn then fails that event too.
+// An event that was recorded after the deadline's time may arrive before the deadline has run. The
+// saga then calls fn first, in that event's transaction, so an error from fn also fails that event.
 func OnDeadline[S any](name string, fn func(context.Context, *Instance[S]) error) Step[S] {
 	s := Step[S]{trigger: trigger{kind: onDeadline, name: name}, err: topicnames.Check("deadline", name)}
 	if fn == nil {
