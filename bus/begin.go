@@ -117,7 +117,7 @@ func (b *beginner) begin(ctx context.Context) error {
 	case unsupported && b.watchers != nil: // earlier events do watchers no harm
 		return nil
 	case unsupported:
-		return fmt.Errorf("remove begin_with: new (bus.WithBeginning), or use another transport: %w", err)
+		return fmt.Errorf("%w: remove `begin_with: new` (bus.WithBeginning), or use another transport", err)
 	case err != nil:
 		return err
 	}
@@ -136,7 +136,7 @@ func (b *beginner) begin(ctx context.Context) error {
 // explainRetentions adds the reason to an error of that table, and the remedy if rights are missing.
 func explainRetentions(err error) error {
 	if dialect.TroubleOf(err) == dialect.Denied {
-		return fmt.Errorf("%w: bus.Watch and begin_with: new need SELECT, INSERT and UPDATE on this table; `seambus check` prints the GRANT statement", err)
+		return fmt.Errorf("%w: bus.Watch and `begin_with: new` need SELECT, INSERT and UPDATE on this table; `seambus check` prints the GRANT statement", err)
 	}
 	return dialect.Explain(err)
 }

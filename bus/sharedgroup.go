@@ -13,10 +13,10 @@ import (
 
 var (
 	errSharedGroup  = errors.New("a process with another inbox is a member of this group, so each inbox would receive only a part of the events")
-	errOtherService = fmt.Errorf("%w: give each service its own group; if the handler moves to this service, stop it in the other one first; "+
-		"a killed process counts until its session on the broker expires", errSharedGroup)
-	errOtherInbox = fmt.Errorf("%w: it belongs to the same service, so all its replicas must use one database; "+
-		"give a copy of the service, such as a preview, its own broker or prefix; if the database has moved, stop the old replicas first", errSharedGroup)
+	errOtherService = fmt.Errorf("%w: give each service its own group; if you are moving the handler to this service, first stop it in the other service; "+
+		"a killed process remains a member until its session on the broker expires", errSharedGroup)
+	errOtherInbox = fmt.Errorf("%w: that process belongs to the same service, and all replicas of a service must use one database; "+
+		"for a separate deployment, such as a preview, use a separate broker or prefix; if the database has moved, stop the old replicas first", errSharedGroup)
 )
 
 // membership is what the brokers of a topic report about the members of a group.

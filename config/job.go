@@ -46,7 +46,8 @@ func (s *Stack) awaitPublished(ctx context.Context) (result func() error) {
 		case err != nil:
 			return fmt.Errorf("%w (number unknown); %s: %w", outbox.ErrUnpublished, remedy, err)
 		case n > 0:
-			return fmt.Errorf("%w (%d remaining); %s; run `seambus status` to see the cause: raise drain_timeout for a slow broker, or list a topic without consumers under unread", outbox.ErrUnpublished, n, remedy)
+			return fmt.Errorf("%w (%d remaining); %s; run `seambus status` to see the cause: "+
+				"if the broker is slow, raise drain_timeout; if a topic has no consumers, list it under the unread setting", outbox.ErrUnpublished, n, remedy)
 		}
 		return nil
 	}

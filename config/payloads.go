@@ -23,7 +23,7 @@ func WithPayloadDriver(open payload.Driver) Option {
 	return option(func(c *options) { c.payloadDriver = open })
 }
 
-var errNoPayloadDriver = errors.New("the program has no driver for it: pass config.WithPayloadDriver(blobstore.Open)")
+var errNoPayloadDriver = errors.New("the program has no driver for the payload store: pass config.WithPayloadDriver(blobstore.Open)")
 
 // payloadStore opens the store. Without the setting, the result's Bucket is nil.
 func (c *Config) payloadStore(ctx context.Context) (s payload.Store, err error) {

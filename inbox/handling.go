@@ -55,7 +55,7 @@ func (in *Inbox) eventsOf(lane store.Lane, msgs ...*message.Message) []*handling
 func (h *handling) identify() (err error) {
 	msg := h.msg
 	if Tx(h.ctx) != nil {
-		return fmt.Errorf("inbox: handle %.80q: %w: give a handler the middleware only once, on the router or on itself", msg.UUID, ErrNested)
+		return fmt.Errorf("inbox: handle %.80q: %w: add the inbox middleware only once, either to the router or to the handler", msg.UUID, ErrNested)
 	}
 	if h.env, err = event.Of(msg); err != nil {
 		return err
@@ -91,10 +91,10 @@ func (h *handling) identify() (err error) {
 	return nil
 }
 
-const giveID = "let the producer set an id, or read one from the message with bus.WithDecoder"
+const giveID = "set an id in the producer, or read one from the message with bus.WithDecoder"
 
 var errIDChanged = errors.New("inbox: the message has no id and the broker has delivered it before, so it may have been handled: " +
-	"redrive it if it has had no effect; " + giveID)
+	"redrive it only if the earlier delivery had no effect; " + giveID)
 
 // checkRandomID refuses a possible copy of a message without an id. A digest of the content would not
 // do as an id, because two different messages may be equal. A redrive has a delivery of its own, and
@@ -213,10 +213,10 @@ func (h *handling) waitForUnread() (held bool, err error) {
 func (in *Inbox) explain(ctx context.Context, err error) error {
 	alone := in.queue != nil || in.store.Pool.Connections().Size() == 1 // queue is set on SQLite
 	if alone && errors.Is(err, context.DeadlineExceeded) || strings.Contains(err.Error(), "database is locked") {
-		return fmt.Errorf("%w (did the handler use the database without inbox.Tx(ctx)? Then it waited for its own transaction)", err)
+		return fmt.Errorf("%w (did the handler use the database without inbox.Tx(ctx)? Such a statement waits for the handler's own transaction: use inbox.Tx(ctx))", err)
 	}
 	if errors.Is(err, sql.ErrTxDone) && ctx.Err() == nil {
-		return fmt.Errorf("%w (did the handler call Commit or Rollback on inbox.Tx? Remove that call: the inbox ends this transaction)", err)
+		return fmt.Errorf("%w (did the handler call Commit or Rollback on inbox.Tx? Remove that call: only the inbox may end this transaction)", err)
 	}
 	if aborted(err) {
 		return fmt.Errorf("%w (did the handler ignore the error of an earlier statement? Return that error)", err)

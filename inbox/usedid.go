@@ -23,7 +23,7 @@ import (
 
 var (
 	errIDTaken = event.Disclose(errors.New("an event with another key and other content has the same ID: " +
-		"redrive this one if it is a separate event, or discard it if it is a copy; let the producer or the decoder give each event its own ID"))
+		"redrive this one if it is a separate event, or discard it if it is a copy; give each event its own ID in the producer or the decoder"))
 	errIDInBatch = event.Disclose(errors.New("this event will be retried, because an earlier event in its batch has the same ID but another key; " +
 		"give each event its own ID in the producer or the decoder"))
 )

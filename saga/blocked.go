@@ -46,7 +46,7 @@ func (w *waiter) block(msg *message.Message, c *clearance, deadLetter inboxstore
 }
 
 func blockedError(name string, at time.Time, deadLetter inboxstore.DeadLetterRef) error {
-	return fmt.Errorf("deadline %q of %s waits, for as long as events of its instance are blocked in the inbox: redrive or discard dead letter %q of topic %q",
+	return fmt.Errorf("deadline %q, due at %s, is waiting because events of its instance are blocked in the inbox: redrive or discard dead letter %q of topic %q",
 		name, at.Format(time.RFC3339), deadLetter.ID, deadLetter.Topic)
 }
 

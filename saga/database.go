@@ -29,5 +29,5 @@ func (r *runner[S]) checkDatabase() error {
 			return nil
 		}
 	}
-	return fmt.Errorf("outbox %s is not in the inbox's database: pass an outbox of that database, because a step records in the inbox's transaction", r.box.Name())
+	return fmt.Errorf("outbox %s is not in the inbox's database: pass an outbox in that database, because a saga step records its events in the inbox's transaction", r.box.Name())
 }

@@ -82,7 +82,7 @@ func decrypt(ctx context.Context, id string, sealed sagastore.Sealed, sources []
 		first = cmp.Or(first, err)
 	}
 	return nil, cmp.Or(first, event.Unavailable(event.Disclose(
-		fmt.Errorf("it is encrypted with a key of topic %.80q: add that topic under encryption in the configuration file", sealed.Topic))))
+		fmt.Errorf("the saga state is encrypted with an encryption key of topic %.80q: add that topic under encryption in the configuration file", sealed.Topic))))
 }
 
 // sealState returns the state as it is stored.

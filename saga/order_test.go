@@ -46,7 +46,7 @@ func (k kit) publishAt(t *testing.T, topic *event.Topic, at time.Time, c command
 
 func waitOf(t *testing.T, b *bus.Bus) string {
 	for _, p := range b.Health(t.Context()) {
-		if p.Part == "subscription test-deadlines/test" && strings.Contains(p.Err.Error(), "waits, for") {
+		if p.Part == "subscription test-deadlines/test" && strings.Contains(p.Err.Error(), "is waiting") {
 			return fmt.Sprint(p.Err, " blocks=", p.Blocks)
 		}
 	}

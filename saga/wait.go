@@ -140,9 +140,9 @@ func (w *waiter) delay(msg *message.Message, c *clearance, reason string, shown 
 func (w *waiter) why(c *clearance, reason string) error {
 	d := c.refused
 	if c.view.Held(d.id, d.at, c.parked) && c.view.Waited(c.parked) >= w.limit {
-		return fmt.Errorf("deadline %q of %s waits, for longer than %v, because events of its instance are blocked: %s", d.name, d.at.Format(time.RFC3339), w.limit, reason)
+		return fmt.Errorf("deadline %q, due at %s, is waiting longer than %v because events of its instance are blocked: %s", d.name, d.at.Format(time.RFC3339), w.limit, reason)
 	}
-	return fmt.Errorf("deadline %q of %s waits, for %v at most: %s", d.name, d.at.Format(time.RFC3339), w.limit, reason)
+	return fmt.Errorf("deadline %q, due at %s, is waiting for %v at most: %s", d.name, d.at.Format(time.RFC3339), w.limit, reason)
 }
 
 func (w *waiter) look(ctx context.Context, c *clearance, at time.Time) (err error) {

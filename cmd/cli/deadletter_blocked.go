@@ -50,7 +50,7 @@ func (f *letterFlags) checkBlocked(c *cobra.Command) error {
 	f.seal, b.seal, covered = strings.Cut(f.seal, sealSeparator)
 	switch {
 	case confirmed && (covered != b.included || f.seal == ""):
-		errs = append(errs, errors.New("--confirm is the token of another preview: pass --with-blocked to both commands, or to neither"))
+		errs = append(errs, errors.New("the --confirm token is from a preview with other flags: pass --with-blocked to both the preview and this command, or to neither"))
 	case b.included && f.order.Stale:
 		errs = append(errs, errors.New("--with-blocked cannot be used with --stale, because stale events block nothing"))
 	case b.included && f.erasesAllStates():

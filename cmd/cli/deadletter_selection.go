@@ -56,7 +56,7 @@ func (f *letterFlags) checkSelection(c *cobra.Command) error {
 		errs = append(errs, fmt.Errorf("--state is %.40q, want one of %s, and no --stale", state, strings.Join(listedStates, ", ")))
 	}
 	if f.erasesAllStates() && (f.first > 0 || f.seal != "") {
-		errs = append(errs, errors.New("--erase with --id or --key also erases stale and discarded events, which --first and --confirm would exclude: omit those two flags"))
+		errs = append(errs, errors.New("--erase with --id or --key also erases stale and discarded events, which --first and --confirm would exclude: omit --first and --confirm"))
 	}
 	if f.order.Stale && f.first > 0 {
 		errs = append(errs, errors.New("--first cannot be used with --stale, because it would break the version order: select the stale events with --key instead"))

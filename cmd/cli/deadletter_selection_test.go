@@ -100,7 +100,7 @@ func TestCommandsTakeTheSelectedLetters(t *testing.T) {
 		both := fmt.Sprintf("%s--with-blocked --blocked-seq %d,%d ", plain, blocked[0].Sequence, blocked[1].Sequence)
 		token := regexp.MustCompile(`--confirm \S+`).FindString(run(0, both+"--dry-run", "would discard: 2 blocked events", "will be released: 1", "6-3"))
 		run(exitUsage, both, "requires a preview")
-		run(exitUsage, plain+token, "another preview")
+		run(exitUsage, plain+token, "a preview with other flags")
 		run(exitUsage, plain+"--blocked-type x", "requires --with-blocked")
 		run(1, plain+"--with-blocked --blocked-type x "+token, "nothing was done")
 		run(0, both+token, "done: 1", "done: 2 blocked events")

@@ -174,7 +174,7 @@ func (f *eraseFlags) verdict(r *erase.Report) error {
 	case len(r.Doubts) > 0:
 		return errEraseUnknown
 	case len(r.Items) == 0:
-		return fmt.Errorf("key or ID: %w: these services have no record of it; copies on their brokers were not checked", errUnknownEvent)
+		return fmt.Errorf("%w key or ID: these services have no record of it; copies on their brokers were not checked", errUnknownEvent)
 	}
 	return nil
 }

@@ -168,7 +168,7 @@ func (f *verifyFlags) verdict(r *verify.Report) error {
 	}
 	switch repaired := f.repair && !f.order.DryRun; {
 	case refused > 0:
-		return fmt.Errorf("%w: %d cannot be repaired in order, and the output marks their keys with the reason; "+
+		return fmt.Errorf("%w: %d cannot be repaired in order (the output shows the reason for each key); "+
 			"if the group's handlers accept older events after newer ones, add --out-of-order; "+
 			"a transport without ordering also requires this flag, because the repair then ignores the events' versions", errMissing, refused)
 	case missing > 0 && !repaired:

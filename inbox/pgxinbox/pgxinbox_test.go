@@ -120,5 +120,5 @@ func ExampleTx() {
 		return err
 	}
 	fmt.Println(handler(context.Background()))
-	// Output: pgxinbox: no inbox transaction on a database that was opened with pgx's stdlib driver
+	// Output: pgxinbox: the context has no pgx transaction: call Tx in a handler with an inbox, and open the inbox's database with pgx's stdlib driver
 }

@@ -57,8 +57,8 @@ func honorNack(h message.HandlerFunc) message.HandlerFunc {
 	}
 }
 
-var errSkipped = event.Permanent(event.Disclose(errors.New("bus: a middleware has skipped an event whose earlier attempt has failed or had to wait: " +
-	"let it filter only first attempts; remove a deduplicator, because the bus skips duplicates itself")))
+var errSkipped = event.Permanent(event.Disclose(errors.New("bus: a middleware has skipped an event whose earlier attempt failed or was delayed: " +
+	"if the middleware deduplicates events, remove it, because the bus skips duplicates itself; otherwise make it skip only first attempts")))
 
 // skipCheck allows a chain to skip only events that are new to it. Deduplicating middleware mistakes a
 // retry for a duplicate, and would acknowledge the event without an effect or a record.

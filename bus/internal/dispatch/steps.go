@@ -27,7 +27,7 @@ import (
 // system outside the transaction, and the second stores its result inside it. The first step may be
 // expensive or have side effects, so its result is kept if only the database fails.
 
-var errNoCall = event.Disclose(errors.New("bus: the result of the first step is lost: an inner middleware must keep the message's context"))
+var errNoCall = event.Disclose(errors.New("bus: the result of the first step of bus.Call is missing from the context: an inner middleware must derive its context from msg.Context()"))
 
 func (h *Handler) hasTwoSteps() bool { return h != nil && h.first != nil }
 

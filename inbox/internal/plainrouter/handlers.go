@@ -244,7 +244,7 @@ func (hs *Handlers) withoutTable(r reader, cause error) (*Place, error) {
 	}
 	hs.mu.Lock()
 	defer hs.mu.Unlock()
-	hs.refused[r.Subscription] = fmt.Errorf("topic %.80q has several handlers in group %.80q: grant SELECT, INSERT and UPDATE on seambus_handlers, and restart: %w",
+	hs.refused[r.Subscription] = fmt.Errorf("topic %.80q has several handlers in group %.80q, which requires the table seambus_handlers: grant SELECT, INSERT and UPDATE on it, and restart: %w",
 		r.Topic, r.Group, cause)
 	return nil, hs.refused[r.Subscription]
 }

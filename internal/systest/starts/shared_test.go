@@ -48,7 +48,7 @@ func TestCopyOfTheDatabaseIsRefusedAfterASessionTimeout(t *testing.T) {
 	preview.serve("soup", "", "worker") // so the next start is not its first
 	shop.start("", "worker")
 	preview.transport += "&lease=100ms"
-	preview.wantRefusal("give a copy of the service, such as a preview, its own broker or prefix", "", "worker")
+	preview.wantRefusal("for a separate deployment, such as a preview, use a separate broker or prefix", "", "worker")
 	preview.transport = sqlLink + "&prefix=preview_"
 	preview.serve("pasta", "topics: {orders: {transport: sql, force: true}}", "worker") // these tables are another broker
 	shop.want("worker")

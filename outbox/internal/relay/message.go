@@ -24,7 +24,7 @@ func MessageOf(row *store.Row) (*message.Message, error) {
 		}
 	}
 	if row.ID == "" || len(row.ID) > metadata.MaxIDBytes || row.Type == "" || row.Topic == "" {
-		return nil, event.Contract(fmt.Errorf("outbox: row %d: event_id has %d bytes, type %d, topic %d; want 1 to %d for the id, and none empty",
+		return nil, event.Contract(fmt.Errorf("outbox: row %d: event_id has %d bytes, the type has %d, and the topic has %d: none may be empty, and event_id may have at most %d bytes",
 			row.Seq, len(row.ID), len(row.Type), len(row.Topic), metadata.MaxIDBytes))
 	}
 	pick := func(key, usual string) string {

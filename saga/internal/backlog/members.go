@@ -49,7 +49,7 @@ func (r *Reader) share(ctx context.Context, reports map[string]report) {
 	}
 }
 
-var errNoReport = errors.New("no process reports progress (does the topic's consumer lack the permissions on seambus_rates?)")
+var errNoReport = errors.New("no process reports progress (does the topic's consumer lack privileges on seambus_rates?)")
 
 // reported returns the watermark of a topic that the members' reports prove, or zero. If no member
 // reports on the topic, the error is errNoReport.
