@@ -17,6 +17,7 @@ import (
 	"github.com/seambus/seambus/internal/broker"
 	"github.com/seambus/seambus/internal/db/dialect"
 	"github.com/seambus/seambus/internal/events/topicnames"
+	"github.com/seambus/seambus/internal/flow/newgroup"
 	"github.com/seambus/seambus/internal/flow/together"
 	"github.com/seambus/seambus/internal/store/inboxstore"
 	"github.com/seambus/seambus/transport"
@@ -27,8 +28,8 @@ var (
 	errRenameUnknown = errors.New("the group may still be running, so nothing was changed")
 )
 
-// membersTimeout limits the questions to the broker.
-const membersTimeout = time.Minute
+// brokerTimeout limits the questions to the broker, and each change on it.
+const brokerTimeout = time.Minute
 
 type renameFlags struct {
 	*connection
@@ -40,12 +41,14 @@ type renameFlags struct {
 func renameCommand(from *connection, own ownDrivers) *cobra.Command {
 	f := &renameFlags{connection: from, own: own}
 	c := &cobra.Command{
-		Use: "rename", Short: "Rename a stopped group in the inbox, so that it does not reprocess events", Args: usage(cobra.NoArgs),
+		Use: "rename", Short: "Rename a stopped group, so that it does not reprocess events", Args: usage(cobra.NoArgs),
 		Long: `Moves a stopped group's records to a new name in one transaction: its event IDs, dead letters, waiting events, pauses and audit entries.
-The broker is not changed, so it treats the new name as a new group. Run with --dry-run first, which also lists the remaining manual steps.
+On Kafka, NATS and sql, it first copies the group's position on the broker, so that the new name continues where the old one stopped.
+Run with --dry-run first, which also lists the remaining manual steps. If the command is interrupted, rerun it.
 
-The command refuses to rename a group that is running or is a saga, if the new name already has records, and during a backfill, repair or
-broker migration. Without --config, it cannot ask the broker for the group's members or detect a broker migration.
+The command refuses if either name is running or is a saga, if the new name already has records, and during a backfill, repair or broker
+migration. If the position cannot be copied, it refuses a group that would then handle events that it skipped with begin_with: new.
+Without --config, it cannot copy the position, ask the broker for the group's members or detect a broker migration.
 
 It also refuses if it cannot tell whether the group is running: after a process was killed, if the broker is unreachable, or if neither the
 inbox nor the broker tracks the group's processes. In that case, make sure that the group is stopped and add --force.
@@ -61,7 +64,7 @@ Exit codes, also with --dry-run: 0 renamed, 1 refused or failed, 4 the group has
 	flags.StringVar(&f.order.By, "by", "", "your name, for the audit log; required without --dry-run")
 	flags.StringVar(&f.order.Why, "why", "", "reason, for the audit log; required without --dry-run")
 	flags.BoolVar(&f.dryRun, "dry-run", false, "preview the rows that would be renamed")
-	flags.BoolVar(&f.force, "force", false, "rename even if it is unknown whether the group is running; has no effect if it is known to be running")
+	flags.BoolVar(&f.force, "force", false, "rename even if it is unknown whether the group is running, or if the broker fails to copy its position; overrides no other refusal")
 	flags.BoolVar(&f.asJSON, "json", false, "print JSON")
 	return c
 }
@@ -117,9 +120,10 @@ func (f *renameFlags) check() (err error) {
 // rename is one run of the command.
 type rename struct {
 	*renameFlags
-	cfg    *config.Config         // nil without --config
-	broker map[string]memberCount // by topic
-	report *renameReport          // nil until the group is found
+	cfg       *config.Config          // nil without --config
+	broker    map[string]memberCount  // by topic
+	positions map[string]positionPlan // by topic
+	report    *renameReport           // nil until the group is found
 }
 
 func (r *rename) run(ctx context.Context, tables *inboxstore.Renamer) error {
@@ -131,11 +135,15 @@ func (r *rename) run(ctx context.Context, tables *inboxstore.Renamer) error {
 	if err != nil {
 		return err
 	}
-	r.broker = r.askBroker(ctx, from.Topics)
+	t, closeIt := r.askBroker(ctx, from.Topics)
+	defer func() { _ = closeIt() }() // the broker has confirmed each change
 	if err := r.judge(from, to); err != nil || r.dryRun {
 		return err
 	}
-	// A process may have started while the broker was asked, so the transaction judges again.
+	// The broker is changed first. After a crash in between, the old name still has its position
+	// and its records, so it can run again, or the command can.
+	r.copyPositions(ctx, t)
+	// A copy may have failed, or a process may have started, so the transaction judges again.
 	err = tables.Rename(ctx, r.order, r.judge)
 	if err == nil {
 		r.report.Renamed = true
@@ -151,31 +159,35 @@ type memberCount struct {
 	err     error
 }
 
-func (r *rename) askBroker(ctx context.Context, of map[string]inboxstore.Presence) map[string]memberCount {
+// askBroker sets r.broker and r.positions. It returns the transport, if it could be opened.
+func (r *rename) askBroker(ctx context.Context, of map[string]inboxstore.Presence) (_ broker.Transport, closeIt func() error) {
+	nothingToClose := func() error { return nil }
 	if r.cfg == nil || len(of) == 0 {
-		return nil
+		return broker.Transport{}, nothingToClose
 	}
-	ctx, cancel := context.WithTimeout(ctx, membersTimeout)
+	ctx, cancel := context.WithTimeout(ctx, brokerTimeout)
 	defer cancel()
 	t, closeIt, err := openToRead(ctx, r.config, r.own)
 	if errors.Is(err, errInProcess) {
-		return nil
+		return broker.Transport{}, nothingToClose
 	}
-	if err == nil {
-		defer func() { _ = closeIt() }() // it has only read
-	}
+	r.broker, r.positions = make(map[string]memberCount), make(map[string]positionPlan)
 	topics := slices.Sorted(maps.Keys(of))
-	answers := together.Each(topics, func(topic string) memberCount {
-		if err != nil {
-			return memberCount{err: err}
+	if err != nil {
+		for _, topic := range topics {
+			r.broker[topic] = memberCount{err: err}
+			if newgroup.KeepsLog(r.transportOf(topic)) {
+				r.positions[topic] = positionPlan{err: err}
+			}
 		}
-		return countMembers(ctx, t, topic, r.order.From, of[topic])
-	})
-	all := make(map[string]memberCount)
-	for i, topic := range topics {
-		all[topic] = answers[i]
+		return broker.Transport{}, nothingToClose
 	}
-	return all
+	counts := together.Each(topics, func(topic string) memberCount { return countMembers(ctx, t, topic, r.order.From, of[topic]) })
+	plans := together.Each(topics, func(topic string) positionPlan { return planPosition(ctx, broker.Of(t), topic, r.order) })
+	for i, topic := range topics {
+		r.broker[topic], r.positions[topic] = counts[i], plans[i]
+	}
+	return broker.Of(t), closeIt
 }
 
 func countMembers(ctx context.Context, t transport.Transport, topic, group string, inInbox inboxstore.Presence) memberCount {
@@ -208,10 +220,12 @@ func (r *rename) judge(from, to *inboxstore.GroupRecords) error {
 	switch {
 	case len(refusals) > 0:
 		return fmt.Errorf("%w: %s", errNotRenamed, strings.Join(refusals, "; "))
-	case len(doubts) > 0 && !r.force:
+	case r.force:
+		return nil
+	case len(doubts) > 0:
 		return fmt.Errorf("%w: make sure that it is stopped, then add --force", errRenameUnknown)
 	}
-	return nil
+	return r.positionFailure(topics)
 }
 
 // refusals returns the reasons against the rename that --force does not override.
@@ -238,7 +252,7 @@ func (r *rename) refusals(from, to *inboxstore.GroupRecords, topics []string) []
 	if running != nil {
 		all = append(all, "it is still consuming "+strings.Join(running, ", ")+": stop all its processes, or wait up to 90 seconds if they were killed")
 	}
-	return all
+	return append(all, r.positionRefusals(from, topics)...)
 }
 
 // doubts returns the reasons why a process may run although none is known to.
@@ -265,15 +279,10 @@ func (r *rename) doubts(from *inboxstore.GroupRecords, topics []string) []string
 	return slices.Compact(all)
 }
 
-// notes returns what the rename does not do, and what follows from that.
+// notes returns what happens on the broker, and what the rename leaves to the operator.
 func (r *rename) notes(from *inboxstore.GroupRecords, topics []string) []string {
 	o := r.order
-	all := []string{fmt.Sprintf("The broker is not changed, so %s does not inherit the position of %s. It starts with the oldest event that the broker retains for it, "+
-		"and skips only the events whose IDs are still in the inbox.", o.To, o.From)}
-	if !from.Beginning.IsZero() {
-		all = append(all, fmt.Sprintf("%s started with new events at %s. %s will handle all earlier events that the broker still retains.",
-			o.From, from.Beginning.UTC().Format(time.RFC3339), o.To))
-	}
+	all := r.positionNotes(from, topics)
 	if r.cfg == nil || slices.ContainsFunc(topics, func(topic string) bool { return r.transportOf(topic) == "sqs" || r.transportOf(topic) == "rabbitmq" }) {
 		all = append(all, fmt.Sprintf("On SQS and RabbitMQ, a new queue receives no earlier events. Create the queues of %s first, and stop %s only when it has handled "+
 			"all earlier events. Then delete its queues.", o.To, o.From))

@@ -104,7 +104,7 @@ func TestRenameChangesNothingUnlessItIsSafe(t *testing.T) {
 		},
 		"a group that began with new events": {
 			given: []string{`INSERT INTO seambus_retentions (grp, topic, ids, dead, discarded, expire_versions, types) VALUES ('mail', 'orders', 0, 0, 0, 0, '{"beginning": 1000000}')`},
-			says:  "started with new events at 1970-01-01T00:00:01Z",
+			says:  "The position on orders is not copied",
 		},
 		"the same name":   {flags: "--to mail", code: exitUsage, says: "the same name"},
 		"an invalid name": {flags: "--to Letters", code: exitUsage, says: "lower-case"},

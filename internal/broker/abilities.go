@@ -12,6 +12,7 @@ import (
 	"github.com/ThreeDotsLabs/watermill/message"
 
 	"github.com/seambus/seambus/internal/flow/follow"
+	"github.com/seambus/seambus/internal/flow/handover"
 	"github.com/seambus/seambus/internal/flow/roster"
 	"github.com/seambus/seambus/transport"
 )
@@ -180,6 +181,19 @@ func (t Transport) BeginWithNew(ctx context.Context, topic, group string) (began
 		}
 	}
 	return began, nil
+}
+
+// Copier returns the transport of a topic if it can copy a group's position, or nil. It also returns
+// nil during a change, and if t is not open yet.
+func (t Transport) Copier(topic string) handover.Copier {
+	if t = t.For(topic); t.Changing() {
+		return nil
+	}
+	if h, ok := t.given.(handover.Hider); ok {
+		return handover.Of(h)
+	}
+	c, _ := t.given.(handover.Copier)
+	return c
 }
 
 // Retention implements [transport.Retainer]. During a change it asks the new broker.

@@ -47,7 +47,7 @@ func (t *Transport) skipIfUnused(ctx context.Context, tx dialect.Querier, topic,
 	if err := s.Rows(ctx, tx, appendPosition(&all), s.words.Replace(groupPositions), topic, group); err != nil {
 		return false, err
 	}
-	if all == nil || slices.ContainsFunc(all, func(p position) bool { return p.token != 0 }) {
+	if all == nil || slices.ContainsFunc(all, position.used) {
 		return false, nil
 	}
 	args := []any{topic, group}

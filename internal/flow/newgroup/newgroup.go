@@ -26,8 +26,11 @@ type Backlog struct {
 
 // Applies reports whether a new group on this broker receives events from before its creation. A
 // queue contains only the events since it was created for its group.
-func Applies(t broker.Transport) bool {
-	switch t.Capabilities().Name {
+func Applies(t broker.Transport) bool { return KeepsLog(t.Capabilities().Name) }
+
+// KeepsLog is [Applies] for the name of a transport.
+func KeepsLog(name string) bool {
+	switch name {
 	case "sql", "kafka", "watermill-kafka", "nats":
 		return true
 	}

@@ -15,7 +15,7 @@ import (
 )
 
 // groupTables has the tables with the column grp, for each set in the inbox's database. The tables of the
-// transport sql are not among them: they are the broker, and a new name is a new group on every broker.
+// transport sql are not among them: they are the broker, whose positions package handover copies.
 var groupTables = map[string][]string{
 	dialect.SetInbox: {
 		"seambus_inbox", "seambus_versions", "seambus_past_keys", "seambus_parked", "seambus_held", "seambus_attempts", "seambus_backfills",
@@ -66,6 +66,14 @@ type GroupRecords struct {
 	Saga bool
 	// Backfills is true if live events wait for a backfill or a repair.
 	Backfills bool
+	// Origins describes, for each topic that a bus has read, where its events come from.
+	Origins map[string]Origin
+}
+
+// Origin describes where a group's events of one topic come from.
+type Origin struct {
+	// Broker is the kind of broker. It is empty if that is unknown.
+	Broker string
 	// Beginning is when the group began with new events. It is zero if it began with the oldest ones.
 	Beginning time.Time
 }
@@ -82,7 +90,7 @@ func (r *Renamer) Read(ctx context.Context, group string) (*GroupRecords, error)
 }
 
 func (r *Renamer) read(ctx context.Context, q dialect.Querier, group string) (*GroupRecords, error) {
-	g := &GroupRecords{Rows: make(map[string]int64), Topics: make(map[string]Presence)}
+	g := &GroupRecords{Rows: make(map[string]int64), Topics: make(map[string]Presence), Origins: make(map[string]Origin)}
 	for _, table := range r.tables {
 		if err := r.count(ctx, q, table, group, g); err != nil {
 			return nil, fmt.Errorf("read %s: %w", table, err)
@@ -103,13 +111,17 @@ func (r *Renamer) read(ctx context.Context, q dialect.Querier, group string) (*G
 	_, hasDeadlines := g.Topics[group+"-deadlines"]
 	g.Saga = g.Saga || hasDeadlines
 	return g, r.run.Rows(ctx, q, func(rows *sql.Rows) error {
-		var types []byte
-		err := rows.Scan(&types)
-		if at := decodeTypes(types).Beginning; at != 0 && dialect.Time(at).After(g.Beginning) {
-			g.Beginning = dialect.Time(at)
+		var topic string
+		var stored []byte
+		err := rows.Scan(&topic, &stored)
+		types := decodeTypes(stored)
+		origin := Origin{Broker: types.Broker}
+		if types.Beginning != 0 {
+			origin.Beginning = dialect.Time(types.Beginning)
 		}
+		g.Origins[topic] = origin
 		return err
-	}, `SELECT types FROM seambus_retentions WHERE grp = $1`, group)
+	}, `SELECT topic, types FROM seambus_retentions WHERE grp = $1`, group)
 }
 
 // count adds the rows of one table to g, and their topics.
