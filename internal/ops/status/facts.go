@@ -57,6 +57,7 @@ type Facts struct {
 	HasInbox          bool
 	InboxErr          error
 	InboxReadOnly     bool
+	InboxAsked        time.Time // when the read of the inbox began
 	Broker            BrokerFacts
 	Transports        func(topic string) []string // the names of its transports; may be nil
 }

@@ -77,6 +77,16 @@ func TestFailuresAreAProblemOnlyWhileTheyLast(t *testing.T) {
 			t.Errorf("%s: got %q, want %q", row.name, got, row.want)
 		}
 	}
+	slow := Facts{
+		InboxAsked: ago(20),
+		Inbox:      []inbox.Activity{{Subscription: inbox.Subscription{Topic: mail.Topic, Group: mail.Group}, LastHandled: ago(21)}},
+		Failing: map[transport.Subscription]FailingFacts{mail: {Failing: inboxstore.Failing{
+			Causes: []inboxstore.Failure{{Title: "down", Events: 3, First: ago(60), Repeated: ago(60), Newest: ago(19), Last: ago(19)}},
+		}}},
+	}
+	if got := verdictOn(Judge([]Facts{slow}, now), "failing"); !strings.HasPrefix(got, "warning") {
+		t.Errorf("the group handled events until a slow read began: got %q, want a warning", got)
+	}
 	denied := Facts{
 		Inbox:   []inbox.Activity{{Subscription: inbox.Subscription{Topic: mail.Topic, Group: mail.Group}}},
 		Failing: map[transport.Subscription]FailingFacts{mail: {Denied: true}},

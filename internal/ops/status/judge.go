@@ -117,6 +117,7 @@ func judgeOutbox(service string, f *OutboxFacts) *Outbox {
 
 func judgeGroup(f *Facts, sub transport.Subscription, now time.Time) *Group {
 	g := &Group{Place: Place{Service: f.Service, Topic: sub.Topic, Group: sub.Group}, Inbox: f.activity(sub), declared: slices.Contains(f.Declared, sub)}
+	now = cmp.Or(f.InboxAsked, now) // a group must not look idle for the time that later reads took
 	g.seenBy, g.Parked = f, f.Parked[sub]
 	in := cmp.Or(g.Inbox, new(inbox.Activity))
 	broker, asked := f.Broker.Groups[sub]

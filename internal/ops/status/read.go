@@ -54,12 +54,13 @@ func (f *OutboxFacts) readSchedules(ctx context.Context, op *outbox.Operator) (e
 }
 
 func (f *Facts) readInbox(ctx context.Context, s *fleet.Service, servers *pings) error {
-	f.Inbox, f.Parked, f.Failing, f.InboxReadOnly = nil, nil, nil, false
+	f.Inbox, f.Parked, f.Failing, f.InboxReadOnly, f.InboxAsked = nil, nil, nil, false, time.Time{}
 	if err := servers.silent(ctx, &s.Inbox.At); err != nil {
 		return err
 	}
 	in, err := s.Inbox.Open(ctx)
 	if err == nil {
+		f.InboxAsked = time.Now()
 		f.Inbox, err = in.Activities(ctx)
 	}
 	if err == nil {
