@@ -43,7 +43,7 @@ func (x *examination) newGroups(ctx context.Context, b namedTransport, needs tra
 		remedy, path := newgroup.Remedy(s.Topic, s.Group), []string{"subscriptions", s.Topic + "/" + s.Group}
 		switch backlog, err := newgroup.Inspect(ctx, t, s.Topic, s.Group); {
 		case backlog.TooOld():
-			x.warn("will not start: "+backlog.String(), remedy, path...)
+			x.warn("will not start, unless its code passes bus.WithBeginning: "+backlog.String(), remedy, path...)
 		case err != nil && !incomplete:
 			x.unknown("the group is new, and its backlog is unknown: "+err.Error(), remedy, path...)
 		}
