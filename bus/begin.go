@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"sync/atomic"
 	"time"
 
 	"github.com/seambus/seambus/internal/broker"
@@ -73,8 +72,8 @@ type beginner struct {
 	past      consume.Past
 	read      bool // past was read; once, because the inbox stores settings while the broker is away
 
-	backlogUnknown bool                  // see admit
-	conflict       atomic.Pointer[error] // see awaitOwnGroup; health checks read it concurrently
+	backlogUnknown bool        // see admit
+	onConflict     func(error) // nil unless the subscription may open late; see reportConflict
 }
 
 // prepare runs before each attempt to subscribe, and returns the label of the inbox. b may be nil.

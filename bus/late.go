@@ -19,7 +19,8 @@ import (
 // WithLateSubscriptions allows Run to start while a broker is unreachable; see
 // [transport.ErrUnreachable]. Run waits up to five seconds for the broker, starts the relays, and
 // opens the remaining subscriptions once the broker is back. Until then, [Bus.Health] reports
-// non-blocking problems and [Bus.Ready] stays open. Any other subscription error still stops Run.
+// non-blocking problems and [Bus.Ready] stays open. Any other subscription error still stops Run,
+// and is a blocking problem until Run has returned.
 //
 // Without this option, Run fails immediately. Package config enables it if the config file has an
 // outbox and does not set require_broker.
@@ -40,9 +41,18 @@ type opening struct {
 	members []*member          // the one at the broker, and the one for parked events
 	cancel  context.CancelFunc // ends the attempts, and also the open subscription
 	tried   chan struct{}      // closed when the first attempt has ended
-	waits   atomic.Pointer[error]
-	err     error // the result; valid after it was sent
-	taken   bool  // only Run uses it
+	err     error              // the result; valid after it was sent
+	taken   bool               // only Run uses it
+
+	waits atomic.Pointer[error] // the latest reason why the subscription is not open
+	// refusal is an error that stops Run, or will stop it unless its cause disappears. It keeps the
+	// process from being ready, and only an open subscription clears it.
+	refusal atomic.Pointer[error]
+}
+
+func (l *opening) refuse(err error) {
+	l.refusal.Store(&err)
+	l.waits.Store(&err)
 }
 
 // open returns the members that are open after the first attempts. The opener is never nil.
@@ -78,11 +88,18 @@ func (b *execution) open(handlers, copiers *stage) (*opener, []*member, error) {
 func (o *opener) start(ctx context.Context, l *opening, log *slog.Logger) {
 	ctx, l.cancel = context.WithCancel(ctx)
 	l.waits.Store(&transport.ErrUnreachable)
+	if b := l.members[0].beginner; b != nil {
+		b.onConflict = l.refuse
+	}
 	o.left++
 	tried := sync.OnceFunc(func() { close(l.tried) })
 	o.running.Go(func() {
 		defer tried()
-		l.err = l.subscribe(ctx, log, tried)
+		if l.err = l.subscribe(ctx, log, tried); l.err == nil {
+			l.refusal.Store(nil)
+		} else if ctx.Err() == nil {
+			l.refuse(l.err)
+		}
 		o.results <- l
 	})
 }
@@ -148,22 +165,29 @@ func (o *opener) stop() {
 	o.running.Wait()
 }
 
-// waits says why s is not open yet, or returns nil. o may be nil.
-func (o *opener) waits(s *subscription) error {
-	if o == nil {
-		return nil
+// refusal returns the first refusal of a subscription, or nil.
+func (o *opener) refusal() error {
+	for _, l := range o.late {
+		if err := l.refusal.Load(); err != nil {
+			return *err
+		}
 	}
-	return o.firstWait(func(m *member) bool { return m.Name() == s.Name() })
+	return nil
+}
+
+// waitsForBroker returns an error if s waits for an unreachable broker, or if s is nil and any
+// subscription does. o may be nil.
+func (o *opener) waitsForBroker(s *subscription) error {
+	return o.firstWait(func(m *member, cause error) bool {
+		return (s == nil || m.Name() == s.Name()) && errors.Is(cause, transport.ErrUnreachable)
+	})
 }
 
 // hold keeps the relays and Publish from publishing a topic whose subscriptions are not open. On
 // some brokers, such as SNS, a new group would never get what is published before it has
 // subscribed. o may be nil.
 func (o *opener) hold(topic string) error {
-	if o == nil {
-		return nil
-	}
-	return o.firstWait(func(m *member) bool { return m.Topic.Name() == topic })
+	return o.firstWait(func(m *member, _ error) bool { return m.Topic.Name() == topic })
 }
 
 // wakeRelays makes the relays publish the rows that they have held for a subscription.
@@ -173,16 +197,19 @@ func (b *execution) wakeRelays() {
 	}
 }
 
-func (o *opener) firstWait(matches func(*member) bool) error {
+func (o *opener) firstWait(matches func(m *member, cause error) bool) error {
+	if o == nil {
+		return nil
+	}
 	for _, l := range o.late {
-		if err := l.waits.Load(); err != nil && matches(l.members[0]) {
+		if err := l.waits.Load(); err != nil && matches(l.members[0], *err) {
 			return waitError{*err}
 		}
 	}
 	return nil
 }
 
-// waitError is the latest error of a subscription that waits for its broker. It hides the causes,
+// waitError is the latest error of a subscription that is not open. It hides the causes,
 // because a caller would take some of them for a refusal of its message.
 type waitError struct{ cause error }
 

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"sync"
 	"time"
 
 	"github.com/seambus/seambus/internal/db/dialect"
@@ -69,16 +70,17 @@ func (b *beginner) awaitOwnGroup(ctx context.Context) error {
 	}
 	b.label = roster.Label(id, b.service)
 
-	defer b.conflict.Store(nil)
 	var m membership
+	warn := sync.OnceFunc(func() {
+		b.log.WarnContext(ctx, "subscription waits for a member with another inbox to leave", "timeout", session)
+	})
 	poll(ctx, session+session/10, func() bool {
 		m, err = b.inspectMembers(ctx)
 		if m.conflict == nil || errors.Is(m.conflict, errOtherService) && !m.rebalancing {
 			return true
 		}
-		if b.conflict.Swap(new(m.conflict)) == nil {
-			b.log.WarnContext(ctx, "subscription waits for a member with another inbox to leave", "timeout", session)
-		}
+		b.reportConflict(m)
+		warn()
 		return false
 	})
 	return errors.Join(err, m.conflict)
@@ -94,19 +96,15 @@ func (b *beginner) confirmOwnGroup(ctx context.Context) error {
 	poll(ctx, confirmTimeout, func() bool {
 		var err error
 		m, err = b.inspectMembers(ctx)
+		b.reportConflict(m)
 		return err != nil || !m.pending && !m.rebalancing
 	})
 	return m.conflict
 }
 
-// conflict returns an error while a subscription waits in awaitOwnGroup.
-func (o *opener) conflict() error {
-	for _, l := range o.late {
-		if m := l.members[0]; m.beginner != nil {
-			if err := m.beginner.conflict.Load(); err != nil {
-				return fmt.Errorf("subscription %s: %w", m.Name(), *err)
-			}
-		}
+// reportConflict keeps the process from being ready while m may lead to a refusal.
+func (b *beginner) reportConflict(m membership) {
+	if m.conflict != nil && b.onConflict != nil {
+		b.onConflict(fmt.Errorf("subscription %s: %w", b.Name(), m.conflict))
 	}
-	return nil
 }
