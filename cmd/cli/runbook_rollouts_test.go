@@ -94,8 +94,8 @@ func (r *rollout) roll(services string, step int, files ...int) {
 	}
 }
 
-// normalWait is what the runbook announces for step 2. It gives no advice.
-var normalWait = regexp.MustCompile(`change of broker waits.*(no producer is known to publish to new yet|arrived only on sql|finished the earlier events on sql)("|$)`)
+// normalWait is what the runbook announces for step 2. It gives advice only for an idle topic.
+var normalWait = regexp.MustCompile(`change of broker waits.*(no producer is known to publish to new yet; if the topic is idle, [^"]*|arrived only on sql|finished the earlier events on sql)("|$)`)
 
 func (r *rollout) wantNoWarning() {
 	r.Helper()

@@ -103,7 +103,11 @@ func (f *follower) waits(p *Progress) error {
 	if unknown := *f.unknown.Load(); unknown != nil && len(p.Closed) > 0 {
 		return fmt.Errorf("%w: %w", p.Waits(), unknown)
 	}
-	return p.Waits()
+	if err := p.Waits(); err == nil || len(p.Closed) > 0 || p.OldOnly != "" {
+		return err
+	}
+	// The group learns about producers only from their messages, so waiting does not help an idle topic.
+	return fmt.Errorf("%w; if the topic is idle, run `seambus swap status --record` after deploying its producers", p.Waits())
 }
 
 // update changes the stored progress and the view. If seen is not nil, it does nothing if that view was

@@ -28,7 +28,7 @@ const (
 func (s *scene) pass() {
 	s.begin()
 	s.consume(s.routed(aToB))
-	s.says("no producer is known to publish to b")
+	s.says("no producer is known to publish to b yet; if the topic is idle, run `seambus swap status --record`")
 	s.produce("shop", s.routed(aToB))
 	s.publish("shop", "1")
 	s.has("0", "1")

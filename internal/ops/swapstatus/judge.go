@@ -137,6 +137,9 @@ func (f *facts) judgeGroup(g *group, target broker.Route) (state, text string) {
 		return Ready, "has finished the earlier events, and reads " + target.Transport + f.notCompared(g)
 	case !f.allPublishTo(target.Transport):
 		return Waiting, "waits for the producers"
+	case len(p.Closed) == 0: // no message has shown the change to the group
+		return Waiting, "has finished the earlier events, but records that only when the next event arrives: " +
+			"if the topic is idle, repeat this command with --record" + f.notCompared(g)
 	}
 	return Waiting, "has finished the earlier events, but has not recorded that yet: wait, or repeat this command with --record" + f.notCompared(g)
 }

@@ -65,6 +65,8 @@ func TestOnlyWhatWasSeenToBeFinishedIsReady(t *testing.T) {
 		"the outbox was swept":    {func(_ *facts, g *group) { g.KeptFrom = day }, Ready, unseen},
 		"older events are cut":    {func(f *facts, _ *group) { f.options.Since = day }, Ready, unseen},
 		"the gate is not open":    {func(_ *facts, g *group) { g.progress.Open, g.KeptFrom = nil, day }, Waiting, "--record (" + unseen},
+		"no event was published":  {func(_ *facts, g *group) { g.progress.Open, g.progress.Passed = nil, 0 }, Waiting, "if the topic is idle, repeat"},
+		"the gate is closed":      {func(_ *facts, g *group) { g.progress.Open, g.progress.Closed = nil, g.progress.Open }, Waiting, "wait, or repeat"},
 		"an event is unfinished":  {func(_ *facts, g *group) { g.Status, g.Missing = verify.Missing, 1 }, Waiting, "has not finished 1"},
 		"a retry is in the inbox": {func(_ *facts, g *group) { g.Status, g.OnItsWay, g.InInbox = verify.Waiting, 1, 1 }, Ready, "reads b"},
 		"a row is unpublished":    {func(_ *facts, g *group) { g.Status, g.OnItsWay, g.InInbox = verify.Waiting, 2, 1 }, Waiting, "has not finished 1"},
