@@ -24,6 +24,10 @@ import (
 const repairNote = "warn   topic %s was in use before, so %s may have lost events. Run `seambus verify --repair` with the config files of all " +
 	"services before later events are handled ahead of the lost ones: see docs/operations/restore.md#the-broker-has-lost-its-data\n"
 
+const switchNote = "warn   topic %s: the existing queue of %s was not receiving it from SNS. This is expected during a switch to SNS, while the " +
+	"producers' outboxes retain the events. If the queue was subscribed before, or a producer has used SNS without that wait, run " +
+	"`seambus verify --repair` with the config files of all services: see docs/operations/groups.md#add-a-second-group-on-sqs\n"
+
 const doubtNote = "warn   %s: cannot tell whether these resources are new; if they were deleted, run `seambus verify`: %s\n"
 
 type createFlags struct {
@@ -216,7 +220,7 @@ func changedTransports(cfg *config.Config, found *config.Findings) (names []stri
 // changes. A part that is still missing is one that no file names, such as the queue of an old group.
 func (f *createFlags) warnOfLosses(ctx context.Context, out io.Writer, before []system.Finding, changed []string) {
 	after := sync.OnceValue(func() []system.Finding { return f.losses(ctx) })
-	groups := make(map[string][]string) // by topic
+	lost, unsubscribed := make(map[string][]string), make(map[string][]string) // groups by topic
 	doubts := make([]string, len(f.files))
 	for _, loss := range before {
 		remains := func(now system.Finding) bool {
@@ -226,6 +230,10 @@ func (f *createFlags) warnOfLosses(ctx context.Context, out io.Writer, before []
 		case loss.Level == system.Unknown && (loss.Transport == "" || slices.Contains(changed, loss.Transport)):
 			doubts[loss.Services[0]] = loss.Text
 		case loss.Level != system.Unknown && !slices.ContainsFunc(after(), remains):
+			groups := lost
+			if loss.Unsubscribed {
+				groups = unsubscribed
+			}
 			groups[loss.Topic] = append(groups[loss.Topic], cmp.Or(loss.Group, "its groups"))
 		}
 	}
@@ -234,8 +242,14 @@ func (f *createFlags) warnOfLosses(ctx context.Context, out io.Writer, before []
 			sayf(out, doubtNote, f.files[i], why)
 		}
 	}
+	warnPerTopic(out, repairNote, lost)
+	warnPerTopic(out, switchNote, unsubscribed)
+}
+
+// warnPerTopic prints note with each topic and its groups.
+func warnPerTopic(out io.Writer, note string, groups map[string][]string) {
 	for _, topic := range slices.Sorted(maps.Keys(groups)) {
 		slices.Sort(groups[topic])
-		sayf(out, repairNote, printable(topic), printable(strings.Join(slices.Compact(groups[topic]), " and ")))
+		sayf(out, note, printable(topic), printable(strings.Join(slices.Compact(groups[topic]), " and ")))
 	}
 }

@@ -230,6 +230,33 @@ func TestCreateWarnsOfALostTopicWhoseRowsAreOld(t *testing.T) {
 	printsAll(t, exitOK, []string{"create", "--config", file}, "topic orders was in use before")
 }
 
+func TestCreateTellsASwitchToSNSFromALostQueue(t *testing.T) {
+	t.Parallel()
+	file := billingFile(t, fmt.Sprintf("transport: 'sqs://eu-west-1?long_poll=1s&endpoint=%s&prefix=c%x-'\ninbox: {database: main}\ndatabases: {main: {url: 'sqlite://%s/main.db'}}",
+		untilCleanup(t, sqsEndpoint(t)), rand.Uint64(), t.TempDir()))
+	const direct = "transport.sqs.sole_group=billing"
+	printsAll(t, exitOK, []string{"create", "--config", file, "--set", direct}, "created queue")
+	cfg, err := (&configFlags{file: file, set: config.Set{direct}}).load()
+	succeeds(t, err)
+	s, err := config.Open(t.Context(), cfg)
+	succeeds(t, err)
+	bus.Handle(s.Bus(), configtest.Orders(), "billing", func(context.Context, configtest.Placed) error { return nil })
+	ended := make(chan error, 1)
+	go func() { ended <- s.Run(t.Context()) }()
+	await.Success(t, "the subscription is stored", func() error {
+		return s.DB("main").QueryRow("SELECT topic FROM seambus_retentions").Scan(new(string))
+	})
+	succeeds(t, errors.Join(s.Close(), <-ended))
+
+	create := []string{"create", "--config", file, "--set", "transport.sqs.fanout=sns"}
+	out := printsAll(t, exitOK, create, "subscribed queue", "expected during a switch to SNS", "seambus verify --repair")
+	if lossOrRepair.MatchString(conditionalAdvice.ReplaceAllString(out, "")) {
+		t.Errorf("the switch:\n%s", out)
+	}
+	create = append(create, "--set", fmt.Sprintf("transport.sqs.queues.orders/billing.name=c%x.fifo", rand.Uint64()))
+	printsAll(t, exitOK, create, "created queue", "billing may have lost events")
+}
+
 func TestOnlyABrokerThatWasInUseCanHaveLostEvents(t *testing.T) {
 	t.Parallel()
 	l := newLandscape(t)

@@ -119,6 +119,9 @@ type Finding struct {
 	Transport string
 	// Text names the files.
 	Text, Remedy string
+	// Unsubscribed is set by [Losses] if the group's queue exists, but is not subscribed to its SNS topic.
+	// A switch from direct sending looks the same as a deleted subscription.
+	Unsubscribed bool
 }
 
 func (f Finding) String() string { return f.Text + ": " + f.Remedy }

@@ -109,8 +109,8 @@ func (c *collector) uses(ctx context.Context, topics []string) (all []use) {
 func (c *collector) losses(ctx context.Context, u use) (found []Finding) {
 	route, fallback := c.source.Route(u.Topic), c.source.Route("").Transport
 	for _, name := range route.Names() {
-		lacks, err := c.lacks(ctx, c.broker(ctx, name), u.Subscription)
-		if err == nil && !lacks {
+		missing, err := c.findGap(ctx, c.broker(ctx, name), u.Subscription)
+		if err == nil && !missing.found {
 			continue
 		}
 		if u.published != nil {
@@ -127,7 +127,7 @@ func (c *collector) losses(ctx context.Context, u use) (found []Finding) {
 			}
 			err = cmp.Or(err, unread)
 		}
-		f := Finding{Level: Warning, Services: []int{u.at}, Subscription: u.Subscription, Transport: name}
+		f := Finding{Level: Warning, Services: []int{u.at}, Subscription: u.Subscription, Transport: name, Unsubscribed: missing.unsubscribed}
 		if err != nil {
 			f.Level, f.Text = Unknown, errtext.Clean(err)
 		}
@@ -136,26 +136,39 @@ func (c *collector) losses(ctx context.Context, u use) (found []Finding) {
 	return found
 }
 
-// lacks reports whether the broker lacks a part that a group needs or, for an empty group, the topic itself.
-func (c *collector) lacks(ctx context.Context, b *askedBroker, sub transport.Subscription) (bool, error) {
+// gap describes what is missing on a broker.
+type gap struct {
+	found        bool
+	unsubscribed bool // see Finding.Unsubscribed
+}
+
+// findGap looks for a missing part that a group needs or, for an empty group, for the topic itself.
+func (c *collector) findGap(ctx context.Context, b *askedBroker, sub transport.Subscription) (gap, error) {
 	finder := broker.Of(b.Transport)
 	switch {
 	case b.noTables, errors.Is(b.err, ErrNoFile):
-		return true, nil
+		return gap{found: true}, nil
 	case b.err != nil, b.Process != "":
-		return false, b.err
+		return gap{}, b.err
 	case b.groups != nil && sub.Group == "":
-		return c.logLacks(ctx, b.Tables, sub.Topic)
+		lacks, err := c.logLacks(ctx, b.Tables, sub.Topic)
+		return gap{found: lacks}, err
 	case b.groups != nil:
 		_, listed := b.groups[sub]
-		return !listed, nil
+		return gap{found: !listed}, nil
 	case !finder.Can(broker.FindMissing):
-		return false, errNoFinder
+		return gap{}, errNoFinder
 	case sub.Group == "":
-		return LacksTopic(ctx, b.Transport, sub.Topic)
+		lacks, err := LacksTopic(ctx, b.Transport, sub.Topic)
+		return gap{found: lacks}, err
 	}
 	part, err := finder.FindMissing(ctx, sub.Topic, sub.Group)
-	return part != "", err
+	if part == "" {
+		return gap{}, err
+	}
+	// A direct sender reports a missing queue by its location, so any other part belongs to the fan-out.
+	direct, _ := finder.DirectSender(sub.Topic)
+	return gap{found: true, unsubscribed: direct != nil && part != finder.Locate(sub.Topic, sub.Group)}, err
 }
 
 // logLacks reports whether the transport sql lacks a topic. Its groups do not tell, because a topic may have none.
