@@ -1,6 +1,7 @@
 package inboxstore
 
 import (
+	"bytes"
 	"fmt"
 	"math/bits"
 	"slices"
@@ -89,28 +90,71 @@ func insertRows[T any](start, row, end string, all []T, values func(T) []any) (s
 	return q.String() + end, q.Args
 }
 
-// insertSet is [insertRows] for values that are strings or int64. PostgreSQL receives one array per
-// column, because it needs longer to parse and plan hundreds of parameters than to insert their rows.
+// insertSet is [insertRows] for columns of strings, integers or []byte. Only strings and integers may be nil.
+// PostgreSQL receives one array per column, because it needs longer to parse and plan hundreds of
+// parameters than to insert their rows.
 func insertSet[T any](s *database, start, row, end string, all []T, values func(T) []any) (string, []any) {
 	if s.Name() != dialect.Postgres || len(all) == 1 {
 		return insertRows(start, row, end, all, values)
 	}
 	rows := each(all, values)
-	var arrays, columns []string
 	var args []any
-	for i, first := range rows[0] {
-		var array dialect.Array
-		for _, r := range rows {
-			array.Add(fmt.Sprint(r[i]))
-		}
-		n, kind := strconv.Itoa(i+1), "bigint"
-		if _, isText := first.(string); isText {
-			kind = "text"
-		}
-		arrays, columns, args = append(arrays, `{array $`+n+` AS `+kind+`}`), append(columns, `c`+n), append(args, array.String())
-		row = strings.Replace(row, `?`, `c`+n, 1)
+	param := func(value any) string {
+		args = append(args, value)
+		return "$" + strconv.Itoa(len(args))
 	}
-	return start + ` SELECT ` + row[1:len(row)-1] + ` FROM unnest(` + strings.Join(arrays, `, `) + `) AS r (` + strings.Join(columns, `, `) + `)` + end, args
+	var arrays, names []string
+	unnested := func(column []any) string {
+		array, kind := arrayOf(column)
+		name := "c" + strconv.Itoa(len(names)+1)
+		arrays, names = append(arrays, `{array `+param(array)+` AS `+kind+`}`), append(names, name)
+		return name
+	}
+	for i, first := range rows[0] {
+		column := each(rows, func(r []any) any { return r[i] })
+		var value string
+		if _, binary := first.([]byte); binary { // an array would need hex digits, which double the size
+			joined, starts, sizes := joinBytes(column)
+			value = `substr((SELECT CAST(` + param(joined) + ` AS bytea)), CAST(` + unnested(starts) + ` AS integer), CAST(` + unnested(sizes) + ` AS integer))`
+		} else {
+			value = unnested(column)
+		}
+		row = strings.Replace(row, `?`, value, 1)
+	}
+	return start + ` SELECT ` + row[1:len(row)-1] + ` FROM unnest(` + strings.Join(arrays, `, `) + `) AS r (` + strings.Join(names, `, `) + `)` + end, args
+}
+
+// arrayOf returns the text of a PostgreSQL array, and the type of its elements.
+func arrayOf(values []any) (text, kind string) {
+	size := 0
+	for _, value := range values {
+		s, _ := value.(string)
+		size += len(s) + len(s)/4 + len(`,NULL`) // with room for escaped quotes
+	}
+	array, kind := make(dialect.Array, 0, size), "bigint"
+	for _, value := range values {
+		switch v := value.(type) {
+		case nil:
+			array.AddNull()
+		case string:
+			array.Add(v)
+			kind = "text"
+		default:
+			array.Add(fmt.Sprint(v))
+		}
+	}
+	return array.String(), kind
+}
+
+// joinBytes concatenates values of type []byte. It also returns the start of each, counted from 1, and its size.
+func joinBytes(values []any) (joined []byte, starts, sizes []any) {
+	parts := each(values, func(value any) []byte { return value.([]byte) })
+	start := 1
+	for _, part := range parts {
+		starts, sizes = append(starts, start), append(sizes, len(part))
+		start += len(part)
+	}
+	return bytes.Join(parts, nil), starts, sizes
 }
 
 // each converts each element with the given function.
