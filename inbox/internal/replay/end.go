@@ -8,10 +8,13 @@ import (
 	"github.com/seambus/seambus/internal/store/inboxstore"
 )
 
-// After a redrive, most keys have a single event, and the transaction that releases a few of them costs
-// more than their handlers. So such keys wait briefly for the other leased keys, and share that
-// transaction. A key with several events never waits: if it is busy, it would receive new events
-// meanwhile, and never be released.
+// After a redrive or a backfill, many keys finish at about the same time, and the transaction that
+// releases a few of them costs more than their handlers. So such keys wait briefly for the other leased
+// keys, and share that transaction. A key that may be busy never waits, because it would receive new
+// events meanwhile, and never be released.
+
+// mayLinger reports whether the key had a single event, or no live event at its end.
+func (k *key) mayLinger() bool { return k.steps == 1 || k.steps > 1 && !k.held }
 
 // endLinger is the longest time that a key waits for others.
 const endLinger = 50 * time.Millisecond
@@ -34,7 +37,7 @@ func (l *line) join(keys []*key) (created *endSet) {
 	set.keys, l.ending = append(set.keys, keys...), l.ending+len(keys)
 	// The set counts toward the limit for leased keys, so it must leave enough of them to keep the slots busy.
 	full := len(set.keys) >= l.ahead/2
-	if full || l.ending >= l.leased || slices.ContainsFunc(keys, func(k *key) bool { return k.steps != 1 }) {
+	if full || l.ending >= l.leased || slices.ContainsFunc(keys, func(k *key) bool { return !k.mayLinger() }) {
 		close(set.closed)
 		l.open = nil
 	}

@@ -38,6 +38,7 @@ func (r *replay) run(k *key, head *inboxstore.Head) {
 	}
 	r.steps.Worked()
 	k.steps++
+	k.held = head.State == string(inboxstore.StateHeld)
 	r.advance(0, k)
 }
 

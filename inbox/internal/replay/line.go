@@ -25,6 +25,7 @@ type key struct {
 	renew *time.Ticker // one ticker for all events of the key
 	late  bool         // it has got no slot in time, and goes back to the group
 	steps int          // since it was leased
+	held  bool         // its last event arrived while the key was blocked
 }
 
 // line counts the leased keys, and has those whose first event must be read.
