@@ -153,6 +153,15 @@ WHERE grp = $1 AND topic = $2 AND next_seq = $3 AND finished_at = 0
   AND EXISTS (SELECT 1 FROM seambus_held WHERE grp = $1 AND topic = $2 AND partition_key = '')`, b.Group, b.Topic, b.Next, events, position)
 }
 
+// MaxBatch returns the maximum number of events for one call of [Backfills.ParkPast]. PostgreSQL receives
+// sets as arrays, so [MaxSet] does not limit them there.
+func (s *Backfills) MaxBatch() int {
+	if s.Name() == dialect.Postgres {
+		return 500
+	}
+	return 100
+}
+
 // ParkPast parks past events, which have the numbers from b.Next on. If an event has also arrived
 // live and is parked, it moves to this place. An event that was parked before the backfill stays.
 func (s *Backfills) ParkPast(ctx context.Context, tx *sql.Tx, b *Backfill, events []*Parked) error {

@@ -38,7 +38,8 @@ const (
 	replayHeld = `UPDATE seambus_held SET state = 'replay', up_to = 0, not_before = ` + atOnce + ` WHERE ` + ofLane + ` AND state = 'held'`
 )
 
-// All lanes of one call belong to one subscription, and there are at most [MaxSet].
+// All lanes of one call belong to one subscription, and there are at most [MaxSet], or
+// [Backfills.MaxBatch] for a backfill.
 
 // lockLanes locks the rows of lanes. It inserts a missing row as held, so settle must follow unless
 // the lane is to stay held.

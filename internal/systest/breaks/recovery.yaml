@@ -35,10 +35,10 @@
 
 - promise: A busy key is released without waiting for other keys.
   file: inbox/internal/replay/end.go
-  old: 'k.steps != 1'
-  new: 'k.steps == 0'
+  old: ' && !k.held'
+  new: ''
   package: inbox/internal/replay
-  test: TestOnlyKeysWithOneEventWaitForOthers
+  test: TestBusyKeysDoNotWaitForOthers
 
 - promise: Redrives of all sizes share their statements on PostgreSQL.
   file: internal/store/inboxstore/sets.go
@@ -61,3 +61,39 @@
   new: ''
   package: inbox
   test: TestBatchClaimsStoredEventsTogether/postgres
+
+- promise: A backfill reads its history while it stores the previous batch.
+  file: inbox/backfill.go
+  old: 'f.storing.Go(func() { f.failed = f.commit(ctx, &batch) })'
+  new: 'f.failed = f.commit(ctx, &batch)'
+  package: inbox
+  test: TestBackfillReadsWhileItStores
+
+- promise: A backfill stores nothing after a batch that has failed.
+  file: inbox/backfill.go
+  old: 'n == 0 || f.failed != nil'
+  new: 'n == 0'
+  package: inbox
+  test: TestBackfillStoresNothingAfterAFailedBatch
+
+- promise: Handlers start while a backfill reads its history.
+  file: inbox/backfill.go
+  old: 'backfillLead = 1000'
+  new: 'backfillLead = 1e9'
+  package: inbox
+  test: TestHandlersStartWhileTheHistoryIsRead
+
+- promise: A backfill that waits for its handlers spends little time counting.
+  file: inbox/backfill.go
+  old: 'backfillRecount = time.Second'
+  new: 'backfillRecount = 0'
+  package: inbox
+  test: TestWaitingBackfillSpendsLittleTimeCounting
+
+- promise: Past events keep their payloads on PostgreSQL.
+  file: internal/store/inboxstore/sets.go
+  old: 'start := 1'
+  new: 'start := 0'
+  package: inbox
+  test: TestPastEventsKeepTheirBytes/postgres
+  level: all
