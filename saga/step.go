@@ -86,8 +86,9 @@ func Ignore[S any, E event.Event](topic *event.Topic) Step[S] {
 // example to refund a late payment. fn may record events and change the state, but the instance
 // stays finished. E must also have a [Start] or [On] step, which provides the instance's ID.
 //
-// Without an AfterEnd step, the instance only stores the type and ID of the late event. It does so
-// for up to 100 events, and further ones become dead letters.
+// Without an AfterEnd step, the instance only stores the type and ID of the late event. An
+// instance stores at most 100 such entries, and up to 10 of them may be about moved or canceled
+// deadlines instead. Once it has 100 entries, further late events become dead letters.
 func AfterEnd[S any, E event.Event](topic *event.Topic, fn func(context.Context, *Instance[S], E) error) Step[S] {
 	return eventStep(afterEnd, topic, fn)
 }
