@@ -38,12 +38,16 @@ type systemFiles struct {
 
 // compare reads the files and asks their servers. It changes nothing, and leaves no connection open.
 func (f systemFiles) compare(ctx context.Context) []system.Finding {
-	if len(f.files) < 2 {
+	sources := f.sources()
+	alone := len(sources) < 2
+	if alone && !slices.ContainsFunc(sources, func(s *system.Source) bool { return s.Inbox != nil && len(s.Retired) > 0 }) {
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, cmp.Or(f.timeout, system.Timeout))
 	defer cancel()
-	return system.Compare(system.Collect(ctx, f.sources()))
+	found := system.Compare(system.Collect(ctx, sources))
+	// The other findings need a second service.
+	return slices.DeleteFunc(found, func(f system.Finding) bool { return alone && f.Kind != system.KindStranded })
 }
 
 func (f systemFiles) sources() (all []*system.Source) {

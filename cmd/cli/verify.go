@@ -110,6 +110,9 @@ func (f *verifyFlags) run(c *cobra.Command, _ []string) (err error) {
 func (f *verifyFlags) warnOfSystem(c *cobra.Command) (found bool) {
 	selects := func(names []string, name string) bool { return len(names) == 0 || slices.Contains(names, name) }
 	for _, one := range (systemFiles{files: f.files, own: f.own, retired: f.options.Retired}).compare(c.Context()) {
+		if one.Kind == system.KindStranded { // the report contains it
+			continue
+		}
 		if one.Level != system.Unknown && one.Topic != "" && selects(f.options.Topics, one.Topic) && selects(f.options.Groups, one.Group) {
 			warnOnce(c, printable(one.String()))
 			found = true

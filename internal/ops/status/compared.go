@@ -57,6 +57,9 @@ func (c comparison) addTo(r *Report) *Report {
 		if f.Level == system.Critical {
 			p.Level = Critical
 		}
+		if f.Group != "" { // a retired group has no line
+			p.Place = Place{Service: c.names[f.Services[0]], Topic: f.Topic, Group: f.Group}
+		}
 		for _, g := range r.Groups {
 			if c.concerns(f, g) {
 				g.note(p.Level, p.Kind, p.Text)

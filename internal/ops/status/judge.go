@@ -281,6 +281,10 @@ func (g *Group) judgeNoMembers(in *inbox.Activity) {
 	case g.isNew():
 		g.note(Critical, "stopped", "The group has no live members, and its inbox has no record of it. If the group is new, "+
 			"start its service after seambus create, and after its backfill if it needs one.")
+	case !g.declared: // an inbox also remembers the groups that have left its service
+		g.note(Critical, "stopped", "The group has no live members. If it was removed or has moved to another service, don't start it here: "+
+			"list it under retired in this service's config file. Otherwise start its service. If its database was restored "+
+			"or the broker has lost data, run seambus verify --repair first.")
 	default:
 		g.note(Critical, "stopped", "The group has no live members. Start its service. If its database was restored "+
 			"or the broker has lost data, run seambus verify --repair first.")

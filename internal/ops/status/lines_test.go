@@ -101,8 +101,8 @@ func TestGroupWhoseProcessesRunIsNotToldToStartThem(t *testing.T) {
 		want      string
 	}{
 		"running":         {1, nil, "cannot reach the broker"},
-		"silent":          {1, []inboxstore.Silent{{Host: "a/1"}}, "Start its service"},
-		"killed long ago": {0, nil, "Start its service"},
+		"silent":          {1, []inboxstore.Silent{{Host: "a/1"}}, "start its service"},
+		"killed long ago": {0, nil, "start its service"},
 	} {
 		f := Facts{Service: "shop", HasInbox: true}
 		f.Inbox = []inbox.Activity{{Subscription: inbox.Subscription{Topic: sub.Topic, Group: sub.Group}, Reported: &transport.GroupState{Members: c.reporting}}}

@@ -225,6 +225,9 @@ func (c *collector) readInbox(ctx context.Context) error {
 	for i := range known {
 		sub := transport.Subscription{Topic: known[i].Topic, Group: known[i].Group}
 		activities[sub] = known[i]
+		if a := &known[i]; a.Waiting+a.Dead > 0 && slices.Contains(c.source.Retired, sub) {
+			c.Stranded = append(c.Stranded, Stranded{Subscription: sub, Waiting: a.Waiting, Dead: a.Dead, Runs: a.Reported != nil && a.Reported.Members > 0})
+		}
 		if sub.Topic != "" && !slices.Contains(c.source.Declared, sub) {
 			c.Subscriptions = append(c.Subscriptions, Subscription{Subscription: sub})
 		}

@@ -2,11 +2,12 @@
 // each [Source] (collect.go, brokers.go), and the pure function [Compare] judges them. The commands and
 // the console only describe the sources, and show the findings. [Losses] finds deleted parts of brokers.
 //
-// There are three rules:
+// There are four rules:
 //
 //  1. A topic and group have one inbox (inboxes.go).
 //  2. Each subscription can get what the given producers publish (feeds.go).
 //  3. All pools on one server fit into its limits (pools.go).
+//  4. A retired subscription has no pending event in its inbox (retired.go).
 //
 // The facts have no URLs, because two URLs can name one database or broker. They have ids that the
 // servers have given.
@@ -35,6 +36,8 @@ type Service struct {
 	Inbox         string
 	InboxUnknown  bool
 	Subscriptions []Subscription
+	// Stranded are the retired subscriptions that have pending events in the inbox.
+	Stranded []Stranded
 
 	Outboxes []Outbox
 	// Sends says where a relay with this file publishes a topic. It has the topics of Outboxes, and those
@@ -135,7 +138,7 @@ func Compare(services []Service) []Finding {
 			all = append(all, Finding{Services: []int{i}, Text: services[i].File + " was not fully compared with the other services", Remedy: why})
 		}
 	}
-	all = slices.Concat(all, dividedGroups(services), unfedSubscriptions(services), fullServers(services))
+	all = slices.Concat(all, strandedEvents(services), dividedGroups(services), unfedSubscriptions(services), fullServers(services))
 	slices.SortStableFunc(all, func(a, b Finding) int { return int(b.Level - a.Level) })
 	return all
 }

@@ -47,8 +47,15 @@ func divided(a, b reader) (_ Finding, found bool) {
 	case shared == maybe:
 		f.Text = both + ", and it is unknown whether they use one broker"
 		f.Remedy = "if they do, " + rename
-	case !a.active() || !b.active():
-		f.Text = both + ", and it is unknown whether both still run it"
+	case a.active() != b.active():
+		if a.active() {
+			a, b = b, a
+		}
+		f.Text = fmt.Sprintf("%s has the subscription %s, and the inbox of %s has a record of %s, although that file does not list it and no process reports it",
+			b.service.File, b.name(), a.service.File, a.name())
+		f.Remedy = "if the group has moved, list it under retired in " + a.service.File + ", and don't start it there; otherwise " + rename
+	case !a.active():
+		f.Text = fmt.Sprintf("the inboxes of %s and %s both have a record of %s, and it is unknown which service runs it", one.File, other.File, a.name())
 		f.Remedy = retire + "; otherwise " + rename
 	case one.Inbox == "" && other.Inbox == "":
 		f.Text = both + ", and without inboxes it is unknown whether they are one service"
