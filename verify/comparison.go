@@ -31,6 +31,7 @@ type comparison struct {
 	seed    maphash.Seed
 	sides   sides
 	known   fate.Group
+	former  []*fate.Group   // the settings of the inboxes in which the group ran earlier
 	ids     scan.Numbers    // of the inbox's ids to compare
 	matched scan.Numbers    // of the inbox's ids whose events were found in an outbox
 	orphans map[uint64]bool // the hashes of their keys
@@ -85,6 +86,9 @@ func (c *comparison) begin(ctx context.Context) error {
 	c.known.Backfilled = past > 0
 	c.known.Broker = c.service.Broker
 	c.known.Seen = make(map[string]bool)
+	if err := c.readFormer(ctx); err != nil {
+		return err
+	}
 	c.matched = make(scan.Numbers)
 	c.orphans = make(map[uint64]bool)
 	for _, s := range c.sides {
@@ -154,6 +158,9 @@ func (c *comparison) match(ctx context.Context, s *side, rows []outboxstore.Entr
 		if record.State != "" {
 			e := s.event(row)
 			c.known.Learn(&e, record.Place != 0)
+			for _, g := range c.former {
+				g.Learn(&e, record.Place != 0)
+			}
 		}
 		c.matched.Add(record.Seq)
 		if c.options.tooLate(row.Recorded) {
@@ -198,13 +205,13 @@ func (s *side) event(row *outboxstore.Entry) fate.Event {
 }
 
 func (c *comparison) fate(s *side, row *outboxstore.Entry, r inboxstore.Receipt, v inboxstore.KeyVersion, b fate.Broker) fate.Answer {
-	return fate.Of(&fate.Facts{Event: s.event(row), Group: &c.known, Record: r.State, InSnapshot: inSnapshot(row, v), Broker: b, Now: time.Now()})
+	return c.judgeEvent(fate.Facts{Event: s.event(row), Group: &c.known, Record: r.State, InSnapshot: inSnapshot(row, v), Broker: b, Now: time.Now()})
 }
 
 // advice says how to get a complete report despite events in a state.
 var advice = map[fate.State]string{
 	fate.IDDeleted:   ": compare a shorter time range",
-	fate.BeforeGroup: ": compare a shorter time range; if the group needs it, deliver it with `seambus backfill`",
+	fate.BeforeGroup: ": compare a shorter time range; if the group needs it, deliver it with `seambus backfill`; if the group has moved, name its old service instead",
 }
 
 // count adds an event to the result.
@@ -325,6 +332,9 @@ func (c *comparison) read(ctx context.Context, rows []outboxstore.Entry) (record
 	if versions, err = c.inbox.Versions(ctx, versioned); err != nil {
 		return nil, nil, err
 	}
+	if err = c.addOtherVersions(ctx, versioned, versions); err != nil {
+		return nil, nil, err
+	}
 	if records, err = c.records(ctx, rows); err != nil {
 		return nil, nil, err
 	}
@@ -332,20 +342,29 @@ func (c *comparison) read(ctx context.Context, rows []outboxstore.Entry) (record
 	return records, versions, err
 }
 
-// records returns the group's record of each row. It may be that of an unreadable message.
+// records returns the group's record of each row, from any of its inboxes.
 func (c *comparison) records(ctx context.Context, rows []outboxstore.Entry) (map[scan.Identity]inboxstore.Receipt, error) {
 	events := make([]scan.Identity, len(rows))
 	for i := range rows {
 		events[i] = rows[i].Identity
 	}
-	records, err := c.inbox.Receipts(ctx, events)
+	records, err := recordsIn(ctx, c.inbox, events)
 	if err != nil {
 		return nil, err
 	}
-	if err := c.inbox.AddUnreadable(ctx, events, records); err != nil {
+	return records, c.addOthers(ctx, events, records)
+}
+
+// recordsIn returns the record of each event in one inbox. It may be that of an unreadable message.
+func recordsIn(ctx context.Context, in *inboxstore.GroupReader, events []scan.Identity) (map[scan.Identity]inboxstore.Receipt, error) {
+	records, err := in.Receipts(ctx, events)
+	if err != nil {
 		return nil, err
 	}
-	return records, c.inbox.AddEnded(ctx, events, records)
+	if err := in.AddUnreadable(ctx, events, records); err != nil {
+		return nil, err
+	}
+	return records, in.AddEnded(ctx, events, records)
 }
 
 func (all sides) suspects() (n int) {

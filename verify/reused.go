@@ -43,6 +43,9 @@ func (c *comparison) readShared(ctx context.Context, s *side, rows []outboxstore
 	var seqs []int64
 	for i := range rows {
 		row, r := &rows[i], records[rows[i].Identity]
+		if r.Elsewhere { // a repair can store a reused ID only in the inbox that has it
+			continue
+		}
 		e := s.event(row)
 		e.Twin = twins[row.Identity] != nil
 		facts, err := c.inbox.Reuse(ctx, &e, row.Identity, r)

@@ -35,6 +35,9 @@ type subscription struct {
 	due       []outboxstore.Due
 	quiet     bool // no outbox has an event of the topic, so each may be its producer
 	partial   bool // an outbox could not be read, or keeps nothing
+
+	active bool            // its service lists it or, if there are other inboxes, runs it
+	others []*subscription // the same group and topic in the other inboxes; see moved.go
 }
 
 // survey finds the subscriptions to compare. It adds to r what concerns none of them.
@@ -141,7 +144,7 @@ func findSubscriptions(ctx context.Context, services []Service, o *Options, r *R
 		s := &services[i]
 		in, err := openInbox(ctx, s, opened)
 		for _, name := range s.Subscriptions {
-			sub := &subscription{Subscription: name, service: s, noInbox: err}
+			sub := &subscription{Subscription: name, service: s, noInbox: err, active: true}
 			if named = append(named, sub); err == nil {
 				sub.inbox = in.Of(name.Topic, name.Group)
 			}
@@ -149,6 +152,10 @@ func findSubscriptions(ctx context.Context, services []Service, o *Options, r *R
 		if err == nil {
 			for _, t := range in.Subscriptions {
 				found = append(found, &subscription{Subscription: transport.Subscription{Topic: t.Topic, Group: t.Group}, service: s, inbox: t})
+			}
+		} else if s.Inbox != nil { // it may have handled events of a group that has moved
+			for _, name := range s.Retired {
+				found = append(found, &subscription{Subscription: name, service: s, noInbox: err})
 			}
 		}
 		switch consumes := len(s.Outboxes) == 0; {
@@ -158,11 +165,26 @@ func findSubscriptions(ctx context.Context, services []Service, o *Options, r *R
 			r.Doubts = doubt(r.Doubts, "the inbox of %s knows no group: the service has never run on this database", s.Name)
 		}
 	}
+	var retired []*subscription
 	for _, s := range slices.Concat(named, found) {
-		selected := selects(o.Topics, s.Topic) && selects(o.Groups, s.Group) && !slices.Contains(slices.Concat(o.Retired, s.service.Retired), s.Subscription)
-		if s.Topic != "" && selected && !slices.ContainsFunc(all, s.same) {
+		switch {
+		case s.Topic == "" || !selects(o.Topics, s.Topic) || !selects(o.Groups, s.Group):
+		case slices.Contains(slices.Concat(o.Retired, s.service.Retired), s.Subscription):
+			retired = append(retired, s)
+		case !slices.ContainsFunc(all, s.same):
 			all = append(all, s)
 		}
+	}
+	inboxes := slices.Clone(all)
+	for _, s := range retired {
+		if !slices.ContainsFunc(inboxes, s.same) { // otherwise a service with the same inbox runs it
+			inboxes = append(inboxes, s)
+			s.doubtStranded(ctx, r)
+		}
+	}
+	for _, s := range all {
+		s.findOthers(inboxes)
+		s.noteProcesses(ctx, r)
 	}
 	slices.SortStableFunc(all, func(a, b *subscription) int {
 		return cmp.Or(cmp.Compare(a.Topic, b.Topic), cmp.Compare(a.Group, b.Group))

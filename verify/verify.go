@@ -30,6 +30,13 @@
 //     the broker does not report the age of its oldest waiting event, all earlier events of that
 //     type are unknown.
 //
+// # Groups that have moved
+//
+// A record counts for a group if it is in the inbox of any given service, even one that has retired
+// the subscription. After a group has moved, pass its old service too, so that the events handled
+// there are neither reported nor repaired. If both services list or run the subscription and divide
+// its events, the status is unknown. Reused IDs are not detected in the old inbox.
+//
 // # Events without an outbox
 //
 // Requests of package rpc and events from `seambus publish` never pass through an outbox, so they
@@ -107,8 +114,8 @@ type Service struct {
 	// Subscriptions are compared in addition to those that the inbox knows. List those that have no
 	// inbox or may never have run.
 	Subscriptions []transport.Subscription
-	// Retired subscriptions are ignored in this service's inbox. Unlike those in [Options], they
-	// may still be run by another service.
+	// Retired subscriptions are not compared in this service. Unlike those in [Options], they may
+	// still be run by another service, for which the records in this inbox then count.
 	Retired []transport.Subscription
 }
 
@@ -128,7 +135,8 @@ type Options struct {
 	Since, Until time.Time
 	// Topics and Groups select by name. Default: all.
 	Topics, Groups []string
-	// Retired subscriptions are ignored, because they will not run again.
+	// Retired subscriptions are not compared, because they will not run again. The status is
+	// unknown while their inbox contains dead letters, or retrying or blocked events.
 	Retired []transport.Subscription
 	// MaxIDs limits each list of events in the report, but no count and no repair. Default: 1,000.
 	MaxIDs int

@@ -185,10 +185,11 @@ func TestAllToolsFindAGroupWithTwoInboxes(t *testing.T) {
 	l.prints("metrics", exitOK, `problem="divided"`)
 	wantText(t, l.consolePage(), "Status: critical", "shares its events with another service", "do not share an inbox")
 	await.That(t, "one of the services has the order", func() bool {
-		code, _, _ := call(t, append([]string{"verify"}, l.flags...)...)
-		return code == exitBroken
+		code, out, _ := call(t, append([]string{"verify"}, l.flags...)...)
+		return code == exitUnknown && strings.Contains(out, "also has this subscription")
 	})
-	out := l.prints("verify", exitBroken, "warning: "+finding, "first correct the config files as described in the warnings above, or more events will be lost; events are missing")
+	out := l.prints("verify", exitUnknown, "warning: "+finding, "verify each without the other",
+		"first correct the config files as described in the warnings above, or more events will be lost; could not verify")
 	if rows := regexp.MustCompile(`(?m)^orders +notify .* (mail|sms)$`).FindAllString(out, -1); len(rows) != 2 {
 		t.Errorf("want a row for each service in\n%s", out)
 	}

@@ -142,6 +142,8 @@ type Receipt struct {
 	// Handled and Checksum are stored with the id.
 	Handled  time.Time
 	Checksum int64
+	// Elsewhere is true if the record is in another inbox of the group; see [Receipt.InOtherInbox].
+	Elsewhere bool
 
 	sourceless bool   // the record of an unreadable message
 	from       string // the source in the headers of its letter, unless they are erased
@@ -182,6 +184,12 @@ FROM seambus_parked {index seambus_parked_id} WHERE coalesce(grp = ? AND topic =
 		}
 	}
 	return all, nil
+}
+
+// InOtherInbox returns r without the numbers that have a meaning only in its own inbox. A parked event
+// gets a place before all events of any other inbox.
+func (r Receipt) InOtherInbox() Receipt {
+	return Receipt{State: r.State, Place: -min(r.Place, 1), Elsewhere: true}
 }
 
 // with joins two rows of one event. The parked event has the state, unless the id is applied.

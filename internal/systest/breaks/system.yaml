@@ -91,7 +91,7 @@
   package: config
   test: TestRelayWarnsOnceOfATopicOfTheLogThatNoGroupReads
 
-- promise: verify does not look for a group's events in the service that has retired it.
+- promise: verify does not report a group in the service that has retired it.
   file: verify/survey.go
   old: slices.Concat(o.Retired, s.service.Retired)
   new: o.Retired
