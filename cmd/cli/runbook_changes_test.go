@@ -134,11 +134,11 @@ func TestRunbookForRetiringAGroup(t *testing.T) {
 		r.deploy("billing")
 		r.ask("the group no longer runs", "stopped")
 		r.configure("billing", "retired: [orders/mail]")
-		r.ask("step 1", stoppedOnPurpose)
+		r.ask("steps 2 and 3", stoppedOnPurpose)
 		r.next(exitOK, "mail")
 		r.next(exitOK)
 		r.publish("a2")
-		r.ask("step 3")
+		r.ask("step 5")
 	})
 }
 
