@@ -1,7 +1,7 @@
 - promise: A stopped consumer is reported as critical.
   file: internal/ops/status/judge.go
-  old: Critical, "stopped", "The group has no live members. 
-  new: Warning, "stopped", "The group has no live members. 
+  old: Critical, "stopped", "The group has no live members. If it was removed
+  new: Warning, "stopped", "The group has no live members. If it was removed
   package: internal/ops/status
   test: TestOnlyWhatWasSeenToWorkIsFine
 
