@@ -14,7 +14,8 @@ import (
 
 var (
 	errSharedGroup  = errors.New("a process with another inbox is a member of this group, so each inbox would receive only a part of the events")
-	errOtherService = fmt.Errorf("%w: give each service its own group; if you are moving the handler to this service, first stop it in the other service; "+
+	errOtherService = fmt.Errorf("%w: give each service its own group; to move the group to this service, "+
+		"follow docs/operations/groups.md#move-a-group-to-another-service, because only stopping the other service can lose or repeat events; "+
 		"a killed process remains a member until its session on the broker expires", errSharedGroup)
 	errOtherInbox = fmt.Errorf("%w: that process belongs to the same service, and all replicas of a service must use one database; "+
 		"for a separate deployment, such as a preview, use a separate broker or prefix; if the database has moved, stop the old replicas first", errSharedGroup)
