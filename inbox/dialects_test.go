@@ -376,7 +376,7 @@ func TestForgottenEventsAreHandledAgain(t *testing.T) {
 		if n, err := b.in.Forget(t.Context(), inbox.ForgetRequest{Group: group, Since: time.Now().Add(time.Hour), By: "ada", Why: "none"}); err != nil || n != 0 {
 			t.Errorf("forgot %d, %v, want none", n, err)
 		}
-		if _, err := b.in.Forget(t.Context(), inbox.ForgetRequest{}); err == nil || !strings.Contains(err.Error(), "everything") || !strings.Contains(err.Error(), "group") {
+		if _, err := b.in.Forget(t.Context(), inbox.ForgetRequest{}); err == nil || !strings.Contains(err.Error(), "key and since") || !strings.Contains(err.Error(), "group") {
 			t.Errorf("got %v, want every problem", err)
 		}
 	})
