@@ -18,6 +18,7 @@ import (
 	"github.com/seambus/seambus/internal/broker"
 	"github.com/seambus/seambus/internal/testkit/await"
 	"github.com/seambus/seambus/internal/testkit/dialecttest"
+	"github.com/seambus/seambus/internal/testkit/testlevel"
 	"github.com/seambus/seambus/transport"
 )
 
@@ -151,10 +152,7 @@ func TestRenamedGroupContinuesWhereItStopped(t *testing.T) {
 	})
 	t.Run("nats", func(t *testing.T) {
 		t.Parallel()
-		servers := os.Getenv("SEAMBUS_NATS_SERVERS")
-		if servers == "" {
-			t.Skip("SEAMBUS_NATS_SERVERS is not set")
-		}
+		servers := testlevel.Server(t, "SEAMBUS_NATS_SERVERS")
 		newRenamedOnBroker(t, fmt.Sprintf("nats://%s?prefix=r%d-&create.partitions=1", servers, rand.Uint32()), "").continues()
 	})
 }
