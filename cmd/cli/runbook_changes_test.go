@@ -17,6 +17,7 @@ import (
 )
 
 func TestRunbooksForAFirstStartARolloutAndANewGroup(t *testing.T) {
+	testlevel.Nightly(t)
 	testlevel.Long(t)
 	inBubble(t, func(r *runbook) {
 		r.firstStart()
@@ -68,6 +69,7 @@ func (r *runbook) addGroup() {
 }
 
 func TestRunbookForABackfill(t *testing.T) {
+	testlevel.Nightly(t)
 	testlevel.All(t)
 	follow(t, "Backfill a new group", func(r *runbook) {
 		r.addConsumer("search")
@@ -90,6 +92,7 @@ func TestRunbookForABackfill(t *testing.T) {
 }
 
 func TestRunbookForHandlingEventsAgain(t *testing.T) {
+	testlevel.Nightly(t)
 	testlevel.All(t)
 	follow(t, "Reprocess events", func(r *runbook) {
 		r.example("2026-12-17", "1999-12-17")
@@ -100,6 +103,7 @@ func TestRunbookForHandlingEventsAgain(t *testing.T) {
 }
 
 func TestRunbookForRenamingAGroup(t *testing.T) {
+	testlevel.Nightly(t)
 	testlevel.All(t)
 	follow(t, "Rename a group", func(r *runbook) {
 		r.example("mail", "billing")
@@ -172,6 +176,7 @@ func (s *secondLogSettings) log() *sqllog.Settings {
 }
 
 func TestRunbookForAChangeOfBroker(t *testing.T) {
+	testlevel.Nightly(t)
 	testlevel.Long(t)
 	follow(t, "Move a topic", func(r *runbook) { r.moveTopic(secondLog) })
 }
@@ -277,6 +282,7 @@ func TestRunbookForAnErasure(t *testing.T) {
 }
 
 func TestRunbookForANewEncryptionKey(t *testing.T) {
+	testlevel.Nightly(t)
 	testlevel.All(t)
 	follow(t, "Rotate an encryption key", func(r *runbook) {
 		keys := r.TempDir()
@@ -297,6 +303,7 @@ func TestRunbookForANewEncryptionKey(t *testing.T) {
 
 // The tables are current. internal/systest/released has those of earlier releases.
 func TestRunbooksForAnUpdateAndARetention(t *testing.T) {
+	testlevel.Nightly(t)
 	testlevel.All(t)
 	follow(t, "Upgrade Seambus", func(r *runbook) {
 		r.example("search", "billing")

@@ -33,6 +33,7 @@ func TestRunbooksForDeadLetters(t *testing.T) {
 }
 
 func TestRunbooksForAWaitingEvent(t *testing.T) {
+	testlevel.Nightly(t)
 	testlevel.All(t)
 	follow(t, "Retry or dead-letter a waiting event", func(r *runbook) {
 		r.example("--key 41", "--key z")
@@ -91,6 +92,7 @@ func TestRunbooksForAStoppedGroup(t *testing.T) {
 }
 
 func TestRunbookForAServiceThatIsScaledToZero(t *testing.T) {
+	testlevel.Nightly(t)
 	testlevel.All(t)
 	follow(t, "Scale to zero", func(r *runbook) {
 		const figures = "metrics" + shopAndBilling
@@ -125,6 +127,7 @@ func TestRunbooksForAFailingGroup(t *testing.T) {
 }
 
 func TestRunbookForACalledSystemThatIsDown(t *testing.T) {
+	testlevel.Nightly(t)
 	testlevel.All(t)
 	follow(t, "A dependency is down", func(r *runbook) {
 		r.pauseWhile(bus.Unavailable(errors.New("connection refused")), "Restore the dependency")
@@ -149,6 +152,7 @@ func (r *runbook) pauseWhile(cause error, advice string) {
 }
 
 func TestRunbookForAHangingCall(t *testing.T) {
+	testlevel.Nightly(t)
 	testlevel.All(t)
 	follow(t, "A handler hangs", func(r *runbook) {
 		killed := make(chan struct{})
@@ -170,6 +174,7 @@ func TestRunbookForAHangingCall(t *testing.T) {
 }
 
 func TestRunbookForALateGroup(t *testing.T) {
+	testlevel.Nightly(t)
 	testlevel.All(t)
 	follow(t, "High consumer lag", func(r *runbook) {
 		r.configure("billing", "defaults: {timeout: 6h, concurrency: 1}")

@@ -9,6 +9,7 @@ import (
 )
 
 func TestRunbookForARestoredConsumer(t *testing.T) {
+	testlevel.Nightly(t)
 	testlevel.Long(t)
 	follow(t, "A consumer's database was restored", func(r *runbook) {
 		restore := r.backUp("billing")
@@ -47,6 +48,7 @@ func (r *runbook) finishWork() {
 }
 
 func TestRunbookForARestoredProducer(t *testing.T) {
+	testlevel.Nightly(t)
 	testlevel.Long(t)
 	follow(t, "A producer's database was restored", func(r *runbook) {
 		restore := r.backUp("shop")
@@ -72,6 +74,7 @@ func TestRunbookForARestoredProducer(t *testing.T) {
 }
 
 func TestRunbookForAFailover(t *testing.T) {
+	testlevel.Nightly(t)
 	testlevel.Long(t)
 	follow(t, "A failover has lost commits", func(r *runbook) {
 		failOver := r.backUp("billing")

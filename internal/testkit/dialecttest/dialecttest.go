@@ -93,6 +93,7 @@ func Each(t *testing.T, fn func(t *testing.T, d Database)) {
 	t.Helper()
 	t.Run("sqlite", func(t *testing.T) {
 		t.Parallel()
+		testlevel.Duplicate(t)
 		fn(t, SQLite(t))
 	})
 	EachServer(t, fn)

@@ -2,11 +2,11 @@
 //
 //	make test      go test -short: nothing but Go, and PostgreSQL for the central tests
 //	make check     the same with SEAMBUS_TEST_ALL_POSTGRES set: PostgreSQL for all, and the long tests
-//	.ci/run        go test with all servers, but without the nightly tests and most duplicate cases on MariaDB
+//	.ci/run        make test, and the tests that use a server, without the nightly ones and most duplicate cases
 //	make test-all  go test -race, with all servers
 //	make soak      go test with SEAMBUS_TEST_SOAK set: real time and great numbers
 //
-// Each command also runs the tests of the commands above it. The first two must also pass on macOS,
+// The last two commands also run the tests of those above them. The first two must also pass on macOS,
 // and on a developer's own PostgreSQL, which may ask for passwords and have only an ordinary role.
 package testlevel
 
