@@ -91,6 +91,7 @@ func retireGroup(w *world) {
 	w.retired = "orders/mail"
 	w.deploy(consumer)
 	w.awaitFlow()
+	w.operate(`seambus check`, "--config=billing.yaml")
 	w.operate(`seambus log groups --config billing.yaml`).prints("mail")
 	remove := func(flags ...string) outcome {
 		return w.try(`seambus log remove --config billing.yaml --topic orders --group mail`, flags...)

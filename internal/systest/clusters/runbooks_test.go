@@ -72,10 +72,12 @@ var withoutRunbook = map[string]string{
 	"Change retention":            onlyReads,
 	"The outbox is not draining":  "it reads, and starts a relay as retryRefusedEvents does",
 	"Discard a dead letter with the events that it blocks": "it involves no broker or failover; a runbook test of cmd/cli follows it",
-	"Stale events":          "restoreProducer lists and redrives stale events",
-	"Discard a dead letter": "the tests of cmd/cli run its commands",
-	"Use the console":       "the console has its own tests",
-	"Failure drills":        "a drill has its own database and broker",
+	"Move a group to another service":                      "a runbook test of cmd/cli follows it",
+	"Empty the inbox of a retired group":                   "a runbook test of cmd/cli follows it",
+	"Stale events":                                         "restoreProducer lists and redrives stale events",
+	"Discard a dead letter":                                "the tests of cmd/cli run its commands",
+	"Use the console":                                      "the console has its own tests",
+	"Failure drills":                                       "a drill has its own database and broker",
 }
 
 func runbookCases() (all []testCase) {
