@@ -4,6 +4,7 @@ import (
 	"context"
 	"database/sql"
 	"fmt"
+	"runtime/pprof"
 	"slices"
 	"testing"
 	"testing/synctest"
@@ -153,7 +154,14 @@ func TestEveryCrashSkipsNoPointOnAServer(t *testing.T) {
 	onEachServer(t, func(t *testing.T, opts []bustest.Option) {
 		t.Helper()
 		runs := 0
-		bustest.EveryCrash(t, func(_ *testing.T, k *bustest.Kit) {
+		bustest.EveryCrash(t, func(t *testing.T, k *bustest.Kit) {
+			t.Helper()
+			t.Cleanup(func() { // before the kit stops, so that it shows where a delivery is stuck
+				if t.Failed() {
+					t.Logf("%d messages were published, and the pool has %+v", k.Published().Len(), k.DB().Stats())
+					_ = pprof.Lookup("goroutine").WriteTo(t.Output(), 1)
+				}
+			})
 			runs++
 			bus.Handle(k.Bus(), orders, "fulfillment", done, bus.Ignore[shipped]())
 			k.Start()
