@@ -14,6 +14,21 @@ import (
 // A group that has moved to another service has its earlier records in the inbox of the old one. This
 // file lets a comparison use the records in all inboxes of a group.
 
+// linkInboxes tells each selected subscription about the other inboxes of its group, including the retired ones.
+func linkInboxes(ctx context.Context, selected, retired []*subscription, r *Report) {
+	inboxes := slices.Clone(selected)
+	for _, s := range retired {
+		if !slices.ContainsFunc(inboxes, s.same) { // otherwise a service with the same inbox runs it
+			inboxes = append(inboxes, s)
+			s.doubtStranded(ctx, r)
+		}
+	}
+	for _, s := range selected {
+		s.findOthers(inboxes)
+		s.noteProcesses(ctx, r)
+	}
+}
+
 // findOthers notes the other inboxes that know the group, or may know it but cannot be read.
 func (s *subscription) findOthers(all []*subscription) {
 	for _, other := range all {

@@ -175,17 +175,7 @@ func findSubscriptions(ctx context.Context, services []Service, o *Options, r *R
 			all = append(all, s)
 		}
 	}
-	inboxes := slices.Clone(all)
-	for _, s := range retired {
-		if !slices.ContainsFunc(inboxes, s.same) { // otherwise a service with the same inbox runs it
-			inboxes = append(inboxes, s)
-			s.doubtStranded(ctx, r)
-		}
-	}
-	for _, s := range all {
-		s.findOthers(inboxes)
-		s.noteProcesses(ctx, r)
-	}
+	linkInboxes(ctx, all, retired, r)
 	slices.SortStableFunc(all, func(a, b *subscription) int {
 		return cmp.Or(cmp.Compare(a.Topic, b.Topic), cmp.Compare(a.Group, b.Group))
 	})

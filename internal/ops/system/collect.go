@@ -200,6 +200,23 @@ func (c *collector) readSubscriptions(ctx context.Context) (err error) {
 	return err
 }
 
+// addKnown adds the subscriptions that only the inbox knows, and the retired ones that still have events. It
+// returns the activities by subscription.
+func (c *collector) addKnown(known []inbox.Activity) map[transport.Subscription]inbox.Activity {
+	activities := make(map[transport.Subscription]inbox.Activity)
+	for i := range known {
+		sub := transport.Subscription{Topic: known[i].Topic, Group: known[i].Group}
+		activities[sub] = known[i]
+		if a := &known[i]; a.Waiting+a.Dead > 0 && slices.Contains(c.source.Retired, sub) {
+			c.Stranded = append(c.Stranded, Stranded{Subscription: sub, Waiting: a.Waiting, Dead: a.Dead, Runs: a.Reported != nil && a.Reported.Members > 0})
+		}
+		if sub.Topic != "" && !slices.Contains(c.source.Declared, sub) {
+			c.Subscriptions = append(c.Subscriptions, Subscription{Subscription: sub})
+		}
+	}
+	return activities
+}
+
 // readInbox adds the subscriptions that the inbox knows. It marks those as starved of which it has no event.
 func (c *collector) readInbox(ctx context.Context) error {
 	id, db, err := c.tables(ctx, &c.source.Inbox.At)
@@ -221,17 +238,7 @@ func (c *collector) readInbox(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	activities := make(map[transport.Subscription]inbox.Activity)
-	for i := range known {
-		sub := transport.Subscription{Topic: known[i].Topic, Group: known[i].Group}
-		activities[sub] = known[i]
-		if a := &known[i]; a.Waiting+a.Dead > 0 && slices.Contains(c.source.Retired, sub) {
-			c.Stranded = append(c.Stranded, Stranded{Subscription: sub, Waiting: a.Waiting, Dead: a.Dead, Runs: a.Reported != nil && a.Reported.Members > 0})
-		}
-		if sub.Topic != "" && !slices.Contains(c.source.Declared, sub) {
-			c.Subscriptions = append(c.Subscriptions, Subscription{Subscription: sub})
-		}
-	}
+	activities := c.addKnown(known)
 	inspector, err := inboxstore.NewInspector(db)
 	if err != nil {
 		return err
