@@ -9,6 +9,7 @@ import (
 
 	"github.com/seambus/seambus/inbox"
 	"github.com/seambus/seambus/internal/flow/outboxlink"
+	"github.com/seambus/seambus/internal/private"
 )
 
 // background runs the relays and the inbox sweeps while the subscriptions are open.
@@ -54,6 +55,9 @@ func (b *execution) startBackground(ctx context.Context, hold func(topic string)
 	}
 	for _, in := range b.inboxes() {
 		start("inbox sweep", in.Run)
+	}
+	if in := b.config.retiredIn; in != nil && len(b.config.retired) > 0 { // also if no subscription is left
+		bg.wg.Go(func() { private.Of(in).RunRetirements(ctx, in, b.config.retired) })
 	}
 	if payloads := b.config.payloads; payloads != nil {
 		bg.wg.Go(func() { payloads.Run(ctx, b.transport, b.config.logger) })

@@ -1,7 +1,9 @@
 package bus
 
 import (
+	"github.com/seambus/seambus/inbox"
 	"github.com/seambus/seambus/internal/private"
+	"github.com/seambus/seambus/transport"
 )
 
 // internals has the functions that only other packages of Seambus call; see package private.
@@ -22,4 +24,9 @@ func (internals) WithoutInbox(b *Bus) (names []string) {
 		}
 	}
 	return names
+}
+
+// RecordingRetired makes the bus record in an inbox, which may be nil, that subs are retired.
+func (internals) RecordingRetired(in *inbox.Inbox, subs []transport.Subscription) Option {
+	return busOption(func(c *config) { c.retiredIn, c.retired = in, subs })
 }

@@ -31,7 +31,7 @@ type comparison struct {
 	seed    maphash.Seed
 	sides   sides
 	known   fate.Group
-	former  []*fate.Group   // the settings of the inboxes in which the group ran earlier
+	former  []*fate.Group   // the settings of the group's other inboxes
 	ids     scan.Numbers    // of the inbox's ids to compare
 	matched scan.Numbers    // of the inbox's ids whose events were found in an outbox
 	orphans map[uint64]bool // the hashes of their keys
@@ -208,10 +208,17 @@ func (c *comparison) fate(s *side, row *outboxstore.Entry, r inboxstore.Receipt,
 	return c.judgeEvent(fate.Facts{Event: s.event(row), Group: &c.known, Record: r.State, InSnapshot: inSnapshot(row, v), Broker: b, Now: time.Now()})
 }
 
-// advice says how to get a complete report despite events in a state.
-var advice = map[fate.State]string{
-	fate.IDDeleted:   ": compare a shorter time range",
-	fate.BeforeGroup: ": compare a shorter time range; if the group needs it, deliver it with `seambus backfill`; if the group has moved, name its old service instead",
+// adviceFor says how to get a complete report despite events with this answer.
+func adviceFor(a fate.Answer) string {
+	switch {
+	case a.State == fate.IDDeleted:
+		return ": compare a shorter time range"
+	case a.State == fate.BeforeGroup:
+		return ": compare a shorter time range; if the group needs it, deliver it with `seambus backfill`; if the group has moved, name its old service instead"
+	case a.Kind == fate.KindInGap:
+		return ": also pass the config file of each service that has run the group; if no other one has, deliver the event with `seambus backfill --out-of-order`"
+	}
+	return ""
 }
 
 // count adds an event to the result.
@@ -247,7 +254,7 @@ func (c *comparison) count(row *outboxstore.Entry, a fate.Answer) {
 	default:
 		g.Unknown++
 		c.list(&g.UnknownEvents, eventOf(row))
-		c.doubt(a.Reason + advice[a.State])
+		c.doubt(a.Reason + adviceFor(a))
 	}
 }
 
@@ -293,7 +300,7 @@ func (c *comparison) recheck(ctx context.Context, keep func(s *side, row *outbox
 				row := &rows[i]
 				if facts := shared[row.Seq]; facts != nil { // the group has got the id meanwhile
 					c.countShared(s, row, facts)
-				} else if a := c.fate(s, row, records[row.Identity], versions[row.Key], fate.Broker{}); !a.Repairable {
+				} else if a := c.fate(s, row, records[row.Identity], versions[row.Key], fate.Broker{}); !a.Repairable && a.Kind != fate.KindInGap {
 					c.count(row, a)
 				} else if keep == nil || keep(s, row, versions[row.Key]) {
 					kept = append(kept, suspect{row.Seq, c.keyOf(row)})

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"slices"
+	"time"
 
 	"github.com/seambus/seambus/inbox"
 	"github.com/seambus/seambus/internal/events/fate"
@@ -78,23 +79,24 @@ func (s *subscription) noteProcesses(ctx context.Context, r *Report) {
 	}
 }
 
-// readFormer reads the settings of the inboxes in which the group ran earlier. It fails if any other
-// inbox cannot be read, because a repair could then repeat the events that were handled there.
+// readFormer reads the settings of the group's other inboxes, and closes the gaps in which it ran there. It
+// fails if any of them cannot be read, because a repair could then repeat the events that were handled there.
 func (c *comparison) readFormer(ctx context.Context) (err error) {
+	var tenures [][]fate.Tenure
 	for _, other := range c.others {
 		if other.inbox == nil {
 			return other.noInbox
 		}
 		g := other.inbox.Facts
-		if !c.known.Began.IsZero() && !g.Began.Before(c.known.Began) {
-			continue
-		}
+		g.Gaps = nil // c.known has those of all inboxes
+		tenures = append(tenures, other.inbox.Tenures)
 		g.Retention = cmp.Or(g.Retention, inboxstore.DefaultRetention)
 		if g.Forgotten, err = other.inbox.Forgotten(ctx); err != nil {
 			return err
 		}
 		c.former = append(c.former, &g)
 	}
+	c.known.Gaps = fate.GapsOf(c.inbox.Tenures, tenures...)
 	return nil
 }
 
@@ -144,13 +146,26 @@ func (c *comparison) addOtherVersions(ctx context.Context, keys []string, versio
 // time: it may have deleted the ID, ignored the type, or begun later.
 func (c *comparison) judgeEvent(f fate.Facts) fate.Answer {
 	a := fate.Of(&f)
-	if !a.Inferred || !c.known.Began.IsZero() && !f.Event.Published.Before(c.known.Began) {
+	if !a.Inferred {
 		return a
 	}
 	for _, f.Group = range c.former {
+		if !c.mayHaveHandled(f.Group, f.Event.Published) {
+			continue
+		}
 		if earlier := fate.Of(&f); !earlier.Repairable {
 			return earlier
 		}
 	}
 	return a
+}
+
+// mayHaveHandled reports whether an event that was published at this time may belong to another inbox,
+// because the group had not begun in this one, or was retired in it.
+func (c *comparison) mayHaveHandled(other *fate.Group, published time.Time) bool {
+	began := c.known.Began
+	if began.IsZero() || published.Before(began) && other.Began.Before(began) {
+		return true
+	}
+	return c.inbox.Facts.Gaps.Contain(published) && !published.Before(other.Began)
 }

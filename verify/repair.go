@@ -127,6 +127,7 @@ type step struct {
 	stale         bool // the group will only record it, so its place does not matter
 	early         bool // published before [Options] Since, or before the group began
 	beforeGroup   bool
+	inGap         bool // published while the group was retired
 	reused        bool // the group has applied another event with its id
 	otherKey      bool // no such event had its key
 }
@@ -138,6 +139,7 @@ func (s *step) given() bool { return s.suspect || !s.early && !s.overtaken }
 const (
 	hasLaterEvent    = "the group already has a later event with this key"
 	lacksBeforeGroup = "the group is missing an event with this key from before its first start"
+	lacksInGap       = "the group is missing an event with this key from a period in which it was retired"
 	lacksBeforeSince = "the group is missing an event with this key from before the compared time range"
 )
 
@@ -149,6 +151,8 @@ func (s *step) refusal() string {
 		return hasLaterEvent
 	case !s.early || s.overtaken || s.stale:
 		return ""
+	case s.inGap:
+		return lacksInGap
 	case s.beforeGroup:
 		return lacksBeforeGroup
 	}
@@ -298,7 +302,7 @@ func (c *comparison) absentEvents(ctx context.Context) (steps []step, err error)
 		recorded := row.Recorded.UnixMicro()
 		turns[s] = max(turns[s], recorded) // a clock that went back must not reorder the rows of one outbox
 		next := step{from: s, seq: row.Seq, recorded: recorded, turn: turns[s], key: c.keyOf(row), suspect: found}
-		next.beforeGroup = mayCome
+		next.beforeGroup, next.inGap = mayCome, mayCome && a.Kind == fate.KindInGap
 		next.early = mayCome || row.Published.Before(c.options.Since)
 		if outdated(row, version) { // one that is on its way becomes stale, as the broker's copy would
 			next.overtaken = found && c.overtaken(s, row, version)
@@ -317,9 +321,10 @@ func (c *comparison) comesAnyway(s *side, row *outboxstore.Entry, a fate.Answer)
 	return c.beforeGroup(row, a) && s.waiting.Has(row.Seq) && !c.known.Decoder
 }
 
-// beforeGroup reports whether an event cannot be repaired because it is older than the group.
+// beforeGroup reports whether an event cannot be repaired because it is older than the group, or than
+// its first start after a retirement.
 func (c *comparison) beforeGroup(row *outboxstore.Entry, a fate.Answer) bool {
-	return !a.Repairable && row.Recorded.Before(c.known.Began) && (a.State == fate.BeforeGroup || a.State == fate.Unknown)
+	return a.Kind == fate.KindInGap || !a.Repairable && row.Recorded.Before(c.known.Began) && (a.State == fate.BeforeGroup || a.State == fate.Unknown)
 }
 
 // payloadPage is how many events with their payloads are read at once.

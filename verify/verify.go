@@ -37,6 +37,10 @@
 // there are neither reported nor repaired. If both services list or run the subscription and divide
 // its events, the status is unknown. Reused IDs are not detected in the old inbox.
 //
+// A service that lists a subscription as retired records that in its inbox, and records when the
+// subscription runs again. Absent events from such a period are unknown and are not repaired, unless
+// the service that ran the group at that time is given too.
+//
 // # Events without an outbox
 //
 // Requests of package rpc and events from `seambus publish` never pass through an outbox, so they

@@ -9,5 +9,6 @@
 // which retention applies to a subscription; settings.go stores retentions and types, also at a stop;
 // broker.go keeps ids longer while a broker may deliver their events;
 // ids.go deletes ids and counts of attempts; expire.go removes parked events and versions; server.go
-// warns after a failover; renamed.go warns of a group that may be renamed.
+// warns after a failover; renamed.go warns of a group that may be renamed; retired.go records when a
+// subscription is retired, and when it runs again.
 package sweep

@@ -24,6 +24,7 @@ const (
 // fails, and nil after other errors.
 func (s *Sweeper) storeSettings(ctx context.Context, starting bool, patience time.Duration) (*retentions, error) {
 	added := s.cfg.Served.added.Load()
+	reviveErr := sweepError("record that a retired subscription runs again", s.revive(ctx))
 	brokers := s.askBrokers(ctx, patience/2)
 	r, err := s.retentions(ctx, starting, brokers)
 	if err != nil {
@@ -34,8 +35,10 @@ func (s *Sweeper) storeSettings(ctx context.Context, starting bool, patience tim
 			return r, sweepError("store types", err)
 		}
 	}
-	s.covered.Store(added)
-	return r, nil
+	if reviveErr == nil {
+		s.covered.Store(added)
+	}
+	return r, reviveErr
 }
 
 // storeTypes stores the types of the subscriptions that have a row among the retentions.

@@ -5,7 +5,7 @@
 // trail and status call it, and swapstatus gets its answers from verify. A caller leaves out the facts
 // that it has not read, and then gets a less certain answer.
 //
-// Read facts.go first, then fate.go.
+// Read facts.go first, then fate.go. tenure.go finds the periods in which a group may have run elsewhere.
 package fate
 
 import "time"
@@ -66,6 +66,8 @@ type Group struct {
 	Retired bool
 	// Began is when the group first stored its settings, and Paused when its pause began. Both may be zero.
 	Began, Paused time.Time
+	// Gaps are the periods in which the group was retired; see [GapsOf].
+	Gaps Gaps
 	// Beginning is when the group began with new events, or zero.
 	Beginning time.Time
 	// Retention is how long ids are kept; zero means that none expire. An earlier retention may have deleted

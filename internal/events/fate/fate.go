@@ -28,6 +28,9 @@ const (
 // KindLeftOut is the kind of [BeforeGroup] in which the group has not asked for the event.
 const KindLeftOut = "left out"
 
+// KindInGap is the kind of [Unknown] in which only one of the group's [Gaps] prevents a repair.
+const KindInGap = "in a gap"
+
 // Answer is the state of an event in a group, and what follows from it.
 type Answer struct {
 	State State
@@ -143,6 +146,10 @@ func (f *Facts) infer() Answer {
 		a.State, a.Reason = Missing, "neither the broker nor the group has it"
 	default:
 		a.Reason = cmp.Or(f.Broker.Doubt, "the group has no record, and the broker was not queried: run `seambus verify`")
+	}
+	if a.Repairable && g.Gaps.Contain(e.Published) {
+		const why = "the group was retired before it had read this far, so another service may have handled the event"
+		return Answer{State: Unknown, Kind: KindInGap, Reason: why, Open: true}
 	}
 	return a
 }

@@ -94,7 +94,8 @@ func (in *Inspector) BackfillBegan(ctx context.Context, sub Subscription) (time.
 // returns false if the latest entries of the audit have no such change.
 func (in *Inspector) LastOperated(ctx context.Context, sub Subscription) (time.Duration, bool, error) {
 	return in.ago(ctx, `SELECT {until max(at)} FROM (SELECT grp, topic, action, at FROM seambus_audit ORDER BY seq DESC LIMIT $3) latest
-WHERE grp = $1 AND topic = $2 AND action NOT IN ('expire', 'erase', '`+ActionSkipCopy+`')`, sub.Group, sub.Topic, dialect.RateRows)
+WHERE grp = $1 AND topic = $2 AND action NOT IN ('expire', 'erase', '`+ActionSkipCopy+`', '`+actionRetire+`', '`+actionRevive+`')`,
+		sub.Group, sub.Topic, dialect.RateRows)
 }
 
 // LastHandled is like [History.LastHandled] for one subscription. It searches more ids, because a busy

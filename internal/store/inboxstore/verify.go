@@ -25,6 +25,8 @@ type GroupReader struct {
 	Stamp int64
 	// Reading is how far the group has read. Its times are zero if it has stored nothing.
 	Reading Reading
+	// Tenures are the periods in which the group ran on this inbox, in order.
+	Tenures []fate.Tenure
 }
 
 // Reading is a [consume.Reading] by this process's clock.
@@ -55,13 +57,17 @@ func OpenSettings(ctx context.Context, db *sql.DB) (*Reader, error) {
 	var types []byte
 	var began, kept int64
 	var retention time.Duration
-	return in, tables.Each(ctx, `SELECT topic, grp, ids, began_at, kept_from, coalesce(types, '') FROM seambus_retentions ORDER BY grp, topic`,
+	err = tables.Each(ctx, `SELECT topic, grp, ids, began_at, kept_from, coalesce(types, '') FROM seambus_retentions ORDER BY grp, topic`,
 		nil, []any{&topic, &group, &retention, &began, &kept, &types}, func() {
 			s := in.Of(topic, group)
 			s.Stamp = began
 			s.Facts = fate.Group{Began: tables.Time(began), Retention: retention, KeptFrom: tables.Time(kept)}
 			s.setTypes(types)
 		})
+	if err != nil {
+		return nil, err
+	}
+	return in, in.readTenures(ctx)
 }
 
 func (s *GroupReader) setTypes(stored []byte) {
