@@ -3,6 +3,7 @@ package cli
 import (
 	"errors"
 	"fmt"
+	"regexp"
 	"strings"
 	"time"
 
@@ -23,6 +24,13 @@ type blockedFlags struct {
 
 // sealSeparator joins the confirmation tokens of the dead letters and of the blocked events.
 const sealSeparator = "+"
+
+// noneBlocked is the second part of a token whose preview showed no blocked events. If it were empty, a
+// truncated token could release the blocked events instead of discarding them.
+const noneBlocked = "none"
+
+// wholeToken matches a confirmation token that was copied completely. It follows [inbox.Selection].Seal.
+var wholeToken = regexp.MustCompile(`^\w+-\w+-\w{12}(\+(\w+-\w+-\w{12}|` + noneBlocked + `))?$`)
 
 func (b *blockedFlags) bind(discard *cobra.Command) {
 	flags := discard.Flags()
@@ -46,10 +54,14 @@ func (f *letterFlags) checkBlocked(c *cobra.Command) error {
 		}
 	}
 	var covered bool
-	confirmed := f.seal != ""
+	token, confirmed := f.seal, f.seal != ""
 	f.seal, b.seal, covered = strings.Cut(f.seal, sealSeparator)
 	switch {
-	case confirmed && (covered != b.included || f.seal == ""):
+	case confirmed && !wholeToken.MatchString(token):
+		errs = append(errs, fmt.Errorf("the --confirm token %.100q is truncated or mistyped: copy the whole token from the output of --dry-run", token))
+	case confirmed && b.included && !covered:
+		errs = append(errs, errors.New("the --confirm token does not cover blocked events: copy the whole token, including the part after +, from a --dry-run with --with-blocked"))
+	case covered && !b.included:
 		errs = append(errs, errors.New("the --confirm token is from a preview with other flags: pass --with-blocked to both the preview and this command, or to neither"))
 	case b.included && f.order.Stale:
 		errs = append(errs, errors.New("--with-blocked cannot be used with --stale, because stale events block nothing"))
@@ -71,7 +83,7 @@ func (f *letterFlags) checkBlocked(c *cobra.Command) error {
 // selectBlocked adds the selected events behind the dead letters to the request, and returns them.
 func (f *letterFlags) selectBlocked(c *cobra.Command, in *inbox.Inbox, deadLetters []int64) (found inbox.Selection, err error) {
 	b := &f.blocked
-	if !b.included || f.seal != "" && b.seal == "" { // the preview showed none
+	if !b.included || b.seal == noneBlocked {
 		return found, nil
 	}
 	found, err = in.SelectBlocked(c.Context(), deadLetters, b.filter, b.seal)

@@ -152,7 +152,7 @@ func (f *letterFlags) preview(c *cobra.Command, in *inbox.Inbox) (p *preview, _ 
 		return nil, err
 	}
 	if f.blocked.included {
-		p.Blocked, p.Seal = len(blocked.Sequences), p.Seal+sealSeparator+blocked.Seal
+		p.Blocked, p.Seal = len(blocked.Sequences), p.Seal+sealSeparator+cmp.Or(blocked.Seal, noneBlocked)
 	}
 	if blocked.Filter.Limit = previewedBlocked; p.Blocked > 0 {
 		if p.FirstBlocked, err = lettersOf(c.Context(), in, blocked.Filter); err != nil {

@@ -101,6 +101,13 @@ func TestCommandsTakeTheSelectedLetters(t *testing.T) {
 		token := regexp.MustCompile(`--confirm \S+`).FindString(run(0, both+"--dry-run", "would discard: 2 blocked events", "will be released: 1", "6-3"))
 		run(exitUsage, both, "requires a preview")
 		run(exitUsage, plain+token, "a preview with other flags")
+		first, _, _ := strings.Cut(token, "+")
+		run(exitUsage, both+first, "including the part after +")
+		for _, truncated := range []string{first[:len(first)-1], first + "+", token[:len(token)-1]} {
+			run(exitUsage, both+truncated, "is truncated or mistyped: copy the whole token")
+		}
+		noneSelected := plain + "--with-blocked --blocked-type x --dry-run "
+		run(0, noneSelected+confirmation.FindString(run(0, noneSelected, "+none")), "will be released: 3")
 		run(exitUsage, plain+"--blocked-type x", "requires --with-blocked")
 		run(1, plain+"--with-blocked --blocked-type x "+token, "nothing was done")
 		run(0, both+token, "done: 1", "done: 2 blocked events")
