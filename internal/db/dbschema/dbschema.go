@@ -23,7 +23,13 @@ var (
 )
 
 // Schema is the tables on one kind of database.
-type Schema struct{ dialect.Dialect }
+type Schema struct {
+	dialect.Dialect
+
+	// OnLockWait is called each time that a migration has failed to lock a table, before it tries again.
+	// It may be nil.
+	OnLockWait func()
+}
 
 // Of returns the schema of a dialect.
-func Of(d dialect.Dialect) Schema { return Schema{d} }
+func Of(d dialect.Dialect) Schema { return Schema{Dialect: d} }

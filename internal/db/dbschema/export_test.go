@@ -4,5 +4,5 @@ package dbschema
 var (
 	Statements = statements
 	Additions  = additions
-	RetryLocks = retryLocks
+	RetryLocks = Schema{}.retryLocks
 )

@@ -30,7 +30,7 @@ func (m migrator) onMySQL(ctx context.Context, conn *sql.Conn) error {
 		return err
 	}
 	return m.locked(ctx, conn, m.prefix, func() error {
-		return retryLocks(ctx, func() error {
+		return m.retryLocks(ctx, func() error {
 			watching, stop := context.WithCancel(ctx)
 			ended := make(chan bool)
 			go func() { ended <- m.endLockWaits(watching) }()
