@@ -46,9 +46,9 @@ type withoutHeader struct{ event.Codec }
 func TestRecordDoesNotEncodeTheListOfOptionalFieldsForEachEvent(t *testing.T) {
 	box := newBox(t, openDB(t), newFake())
 	allocations := func(ctx context.Context, topic *event.Topic) float64 {
-		least := math.Inf(1) // other goroutines may allocate too
-		for range 5 {
-			least = min(least, testing.AllocsPerRun(50, func() {
+		least := math.Inf(1) // other goroutines may allocate too, and with the race detector a sync.Pool drops items at random
+		for range 200 {
+			least = min(least, testing.AllocsPerRun(1, func() {
 				if err := box.Record(ctx, nowhere{}, topic, note{Key: "k", ID: "1"}); err != nil {
 					t.Fatal(err)
 				}
