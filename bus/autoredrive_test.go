@@ -233,6 +233,7 @@ func TestWhichDeadLettersAreRedrivenAutomatically(t *testing.T) {
 
 // The middleware damages each payload, so the event is readable in the inbox but not in a delivery.
 func TestProcessesDoNotRedriveEachOthersDeadLettersForever(t *testing.T) {
+	testlevel.Long(t)
 	inRollout(t, func(r *rollout) {
 		damage := bus.WithMiddleware(func(next message.HandlerFunc) message.HandlerFunc {
 			return func(msg *message.Message) ([]*message.Message, error) {

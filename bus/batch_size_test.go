@@ -12,6 +12,7 @@ import (
 
 	"github.com/seambus/seambus/bus"
 	"github.com/seambus/seambus/internal/testkit/await"
+	"github.com/seambus/seambus/internal/testkit/testlevel"
 )
 
 const rounds = 8
@@ -75,6 +76,7 @@ func timeOf(t *testing.T, batches bool, keys int, rest, call time.Duration) (d d
 
 func TestEachWithSlowCallsIsNoSlowerThanHandle(t *testing.T) {
 	t.Parallel()
+	testlevel.Long(t)
 	const rest, call = 2 * time.Millisecond, 10 * time.Millisecond
 	for _, keys := range []int{1, 4, 12, 16, 200} {
 		single := timeOf(t, false, keys, rest, call).half

@@ -21,6 +21,7 @@ import (
 	failed "github.com/seambus/seambus/internal/consume"
 	"github.com/seambus/seambus/internal/db/dialect"
 	"github.com/seambus/seambus/internal/testkit/await"
+	"github.com/seambus/seambus/internal/testkit/testlevel"
 	"github.com/seambus/seambus/middleware"
 	"github.com/seambus/seambus/transport/memory"
 )
@@ -190,6 +191,7 @@ func TestABatchIsTriedAgainLater(t *testing.T) {
 // does not use up the attempts of the others.
 func TestAHangingEventDoesNotHoldItsBatchOnEveryMode(t *testing.T) {
 	t.Parallel()
+	testlevel.Long(t)
 	onEveryMode(t, func(t *testing.T, tr *memory.Transport) {
 		const timeout, wait, calls, hangs = time.Minute, time.Second, 5, 3
 		dead, topic := new(letters), orders()

@@ -475,6 +475,7 @@ func TestBadEventsThatFillAPartitionDoNotHideAGoodOne(t *testing.T) {
 
 func TestEventsThatMakeRoomInAnOutageKeepOrderAndAttempts(t *testing.T) {
 	t.Parallel()
+	testlevel.Long(t)
 	synctest.Test(t, func(t *testing.T) {
 		const keys, each, heldKey = 40, 4, 0
 		f, down := newFlow(t), downFor(2*time.Minute, errDown)

@@ -20,6 +20,7 @@ import (
 	"github.com/seambus/seambus/internal/db/dialect"
 	"github.com/seambus/seambus/internal/testkit/await"
 	"github.com/seambus/seambus/internal/testkit/dialecttest"
+	"github.com/seambus/seambus/internal/testkit/testlevel"
 	"github.com/seambus/seambus/middleware"
 )
 
@@ -167,6 +168,7 @@ func TestHigherVersionsWaitForTheRedriveOfADeadLetter(t *testing.T) {
 
 func TestFailedTickOfAScheduleHoldsItsKeyOnlyByName(t *testing.T) {
 	t.Parallel()
+	testlevel.Long(t)
 	for want, option := range map[int]bus.SubscribeOption{3: nil, 1: bus.WithOnDead(bus.HoldKey)} {
 		synctest.Test(t, func(t *testing.T) {
 			k, topic := bustest.New(t), orders()

@@ -17,6 +17,7 @@ import (
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/internal/testkit/await"
 	"github.com/seambus/seambus/internal/testkit/dialecttest"
+	"github.com/seambus/seambus/internal/testkit/testlevel"
 	"github.com/seambus/seambus/middleware"
 	"github.com/seambus/seambus/outbox"
 )
@@ -25,6 +26,7 @@ import (
 // message is not repeated.
 func TestForgottenOutboxIsLogged(t *testing.T) {
 	t.Parallel()
+	testlevel.Long(t)
 	for name, forgotten := range map[string]bool{"forgotten": true, "given": false} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

@@ -11,6 +11,7 @@ import (
 	"github.com/seambus/seambus/bus"
 	"github.com/seambus/seambus/inbox"
 	"github.com/seambus/seambus/internal/testkit/await"
+	"github.com/seambus/seambus/internal/testkit/testlevel"
 	"github.com/seambus/seambus/middleware"
 	"github.com/seambus/seambus/transport/memory"
 )
@@ -18,6 +19,7 @@ import (
 // After its first failure, an event waits in the inbox if the delay is three seconds or more.
 func TestDelayThatWouldStopOtherKeysIsParked(t *testing.T) {
 	t.Parallel()
+	testlevel.Long(t)
 	const most = 2 * time.Second
 	late := errors.New("late")
 	every := func(d time.Duration) bus.Option {

@@ -18,6 +18,7 @@ import (
 	"github.com/seambus/seambus/internal/events/header"
 	"github.com/seambus/seambus/internal/testkit/await"
 	"github.com/seambus/seambus/internal/testkit/metricstest"
+	"github.com/seambus/seambus/internal/testkit/testlevel"
 	"github.com/seambus/seambus/middleware"
 )
 
@@ -144,6 +145,7 @@ func TestReleasedDeliveriesAreMeasured(t *testing.T) {
 // Without a meter provider the chain has no link for metrics. With one, an event costs one
 // allocation for its outcome, and what the SDK allocates for five measurements.
 func TestMeasuringCosts(t *testing.T) {
+	testlevel.Long(t)
 	allocations := func(opts ...bus.Option) float64 {
 		tr := newMemory(t)
 		b := newBus(t, tr, append(opts, bus.WithRetry(middleware.RetryPolicy{}))...)

@@ -16,6 +16,7 @@ import (
 	"github.com/seambus/seambus/internal/private"
 	"github.com/seambus/seambus/internal/testkit/await"
 	"github.com/seambus/seambus/internal/testkit/dialecttest"
+	"github.com/seambus/seambus/internal/testkit/testlevel"
 	"github.com/seambus/seambus/middleware"
 )
 
@@ -111,6 +112,7 @@ func (s *supervised) count(from string) (n int) {
 
 func TestByDefaultOnlyEventsThatKillTheProcessBecomeDeadLetters(t *testing.T) {
 	t.Parallel()
+	testlevel.Long(t)
 	const first = 100 // of the orders that kill
 	quick := func(p *mortal) func(context.Context, placed) error {
 		return func(ctx context.Context, e placed) error { return p.work(ctx, 10*time.Millisecond, e.OrderID >= first) }
@@ -171,6 +173,7 @@ func TestByDefaultOnlyEventsThatKillTheProcessBecomeDeadLetters(t *testing.T) {
 
 func TestEventsCostStatementsOnlyForAWhileAfterACrash(t *testing.T) {
 	t.Parallel()
+	testlevel.Long(t)
 	synctest.Test(t, func(t *testing.T) {
 		s := newSupervised(t)
 		subscribe := func(b *bus.Bus, _ *mortal) {

@@ -14,6 +14,7 @@ import (
 	"github.com/seambus/seambus/inbox"
 	"github.com/seambus/seambus/internal/flow/clock"
 	"github.com/seambus/seambus/internal/testkit/await"
+	"github.com/seambus/seambus/internal/testkit/testlevel"
 	"github.com/seambus/seambus/transport/memory"
 )
 
@@ -27,6 +28,7 @@ func backlogOf(order int64, n uint64) (events []event.Event) {
 
 func TestOnlyASlowKeyThatFillsItsPartitionIsMoved(t *testing.T) {
 	t.Parallel()
+	testlevel.Long(t)
 	const overWindow = 1050 // a partition of memory.Kafka reads 1,000 events ahead
 	for name, c := range map[string]struct {
 		events       uint64

@@ -174,6 +174,7 @@ func TestABusyKeyKeepsItsRate(t *testing.T) {
 
 func TestEqualKeysAreNotHeld(t *testing.T) {
 	t.Parallel()
+	testlevel.Long(t)
 	for _, keys := range []int{4, 30, 200} {
 		synctest.Test(t, func(t *testing.T) {
 			db, f, events := openDB(t), oneByOne(), inTurns(keys, 1200/keys)
@@ -349,6 +350,7 @@ func TestABacklogKeepsItsOrderThroughRestartsAndFailures(t *testing.T) {
 
 func TestRelayGoesOnIfRowsAreDeletedBetweenItsTwoReads(t *testing.T) {
 	t.Parallel()
+	testlevel.Long(t)
 	synctest.Test(t, func(t *testing.T) {
 		d := dialecttest.SQLite(t)
 		operator := d.Migrated(t, dialect.SetOutbox)

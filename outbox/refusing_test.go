@@ -14,6 +14,7 @@ import (
 
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/internal/testkit/await"
+	"github.com/seambus/seambus/internal/testkit/testlevel"
 	"github.com/seambus/seambus/outbox"
 	"github.com/seambus/seambus/transport"
 )
@@ -21,6 +22,7 @@ import (
 // A topic refuses rows, and then its calls hang. It has more rows than the relay keeps in memory.
 func TestRefusingTopicDoesNotOccupyTheRelay(t *testing.T) {
 	t.Parallel()
+	testlevel.Long(t)
 	eachDialect(t, func(t *testing.T, db *sql.DB) {
 		const keys = 300
 		f, fixed := newFake(), make(chan struct{})

@@ -373,6 +373,7 @@ func TestRetentionZeroDeletes(t *testing.T) {
 
 func TestSweepDeletesOldPublishedRowsOnly(t *testing.T) {
 	t.Parallel()
+	testlevel.Long(t)
 	synctest.Test(t, func(t *testing.T) {
 		db, f := openDB(t), newFake()
 		box := newBox(t, db, f, outbox.WithRetention(time.Hour))

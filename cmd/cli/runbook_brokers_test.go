@@ -75,6 +75,7 @@ func TestRunbookForAChangeToEachBroker(t *testing.T) {
 
 func TestRunbooksForABrokerThatIsDown(t *testing.T) {
 	t.Parallel()
+	testlevel.Nightly(t)
 	network := newWire(t, testlevel.Server(t, "SEAMBUS_NATS_SERVERS"))
 	r := busyInRealTime(t, fmt.Sprintf("nats://%s?prefix=r%x-", network.address, rand.Uint64()))
 	network.cut()

@@ -25,6 +25,7 @@ import (
 
 func TestBacklogKeepsToTheBudget(t *testing.T) {
 	t.Parallel()
+	testlevel.Nightly(t)
 	backlogtest.Run(t, func(t *testing.T, partitions, maxWaiting int) (string, transport.Transport) {
 		var opts []kafka.Option
 		if maxWaiting > 0 {

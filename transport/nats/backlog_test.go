@@ -20,6 +20,7 @@ import (
 
 func TestBacklogKeepsToTheBudget(t *testing.T) {
 	t.Parallel()
+	testlevel.Nightly(t)
 	backlogtest.Run(t, func(t *testing.T, partitions, maxWaiting int) (string, transport.Transport) {
 		s := newServer(t, "").settings()
 		s.Create.Partitions, s.MaxWaiting = partitions, cmp.Or(maxWaiting, s.MaxWaiting)

@@ -32,6 +32,7 @@ import (
 
 func TestBacklogKeepsToTheBudget(t *testing.T) {
 	t.Parallel()
+	testlevel.Nightly(t)
 	dialecttest.Each(t, func(t *testing.T, d dialecttest.Database) {
 		backlogtest.Run(t, func(t *testing.T, partitions, maxWaiting int) (string, transport.Transport) {
 			opts := []sqllog.Option{sqllog.WithPartitions(partitions), sqllog.WithLease(longLease), sqllog.WithLogger(logger())}
