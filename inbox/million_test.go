@@ -41,6 +41,7 @@ var parkedStates = []string{inbox.StateHeld, inbox.StateDead}
 // Each filter finds its events among many. In make soak there are a million, and a redrive must not
 // need more memory than with a few.
 func TestManyParkedEvents(t *testing.T) {
+	testlevel.Nightly(t)
 	testlevel.Long(t)
 	if !testlevel.Soaking() { // other tests would count in the heap
 		t.Parallel()

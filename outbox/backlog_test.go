@@ -254,6 +254,7 @@ func TestOtherKeysPassAKeyWhoseGroupHangs(t *testing.T) {
 }
 
 func TestStatusTellsABacklogFromARelayThatHasStopped(t *testing.T) {
+	testlevel.Nightly(t)
 	testlevel.Long(t)
 	t.Parallel()
 	for name, others := range map[string]int{"pending": 0, "held": 1} {

@@ -99,6 +99,7 @@ func TestAStartAndARetryReadNoMoreOfALargerBacklog(t *testing.T) {
 }
 
 func TestARowWithoutAKeyCostsNoMoreInALargerBacklog(t *testing.T) {
+	testlevel.Nightly(t)
 	testlevel.Long(t)
 	t.Parallel()
 	eachDatabaseInBubble(t, func(t *testing.T, d dialecttest.Database, db *sql.DB) {

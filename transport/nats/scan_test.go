@@ -14,6 +14,7 @@ import (
 	"github.com/ThreeDotsLabs/watermill/message"
 
 	"github.com/seambus/seambus/internal/testkit/await"
+	"github.com/seambus/seambus/internal/testkit/testlevel"
 )
 
 func TestLagIsExactForAnyPositions(t *testing.T) {
@@ -83,6 +84,7 @@ func spread(t *testing.T, next uint64) (*Settings, *natsTransport) {
 // The bus gives a request for the lag two seconds, which are 14 round trips to a distant server.
 func TestLagAndPeekNeedFewRequests(t *testing.T) {
 	t.Parallel()
+	testlevel.Nightly(t)
 	_, tr := spread(t, 2000)
 	await.Success(t, "few requests", func() error { // a slow server gets some twice
 		start := tr.conn.Stats().OutMsgs

@@ -22,7 +22,6 @@ import (
 	"github.com/seambus/seambus/internal/db/pgxpipe"
 	"github.com/seambus/seambus/internal/events/header"
 	"github.com/seambus/seambus/internal/testkit/await"
-	"github.com/seambus/seambus/internal/testkit/testlevel"
 	"github.com/seambus/seambus/outbox"
 	"github.com/seambus/seambus/outbox/pgxoutbox"
 	"github.com/seambus/seambus/transport"
@@ -31,7 +30,6 @@ import (
 
 func TestPostgresWithASilentStandby(t *testing.T) {
 	t.Parallel()
-	testlevel.Nightly(t)
 	p := startPostgres(t)
 	t.Run("no COMMIT is cancelled", func(t *testing.T) { noCommitIsCancelled(t, p) })
 	t.Run("a known event waits for the standby", func(t *testing.T) { knownEventWaits(t, p) })
@@ -40,7 +38,6 @@ func TestPostgresWithASilentStandby(t *testing.T) {
 
 func TestMariaDBWithASilentStandby(t *testing.T) {
 	t.Parallel()
-	testlevel.Nightly(t)
 	p := startMariaDB(t)
 	t.Run("a known event waits for the standby", func(t *testing.T) { knownEventWaits(t, p) })
 	t.Run("a COMMIT waits beyond the deadline", func(t *testing.T) { commitWaitsBeyondTheDeadline(t, p) })
