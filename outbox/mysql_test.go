@@ -3,6 +3,7 @@ package outbox_test
 import (
 	"database/sql"
 	"errors"
+	"fmt"
 	"strings"
 	"testing"
 
@@ -104,14 +105,22 @@ func TestOnMySQLEventsShareTheFateOfTheirTransaction(t *testing.T) {
 		"written and undone":    {[]string{`SAVEPOINT p`, `CALL nothing()`, `ROLLBACK TO p`}, 1, false},
 		"undone by a procedure": {[]string{`SAVEPOINT p`, `CALL back()`}, 0, true},
 	} {
-		tx := begin(t, db)
-		check(t, box.Record(t.Context(), tx, notes, note{Key: key}))
-		for _, text := range c.statements {
-			_, _ = tx.ExecContext(t.Context(), text)
-		}
-		err := tx.Commit()
-		if n := count(t, db, "partition_key = '"+key+"'"); n != c.stored || (err != nil) != c.fails {
-			t.Errorf("%s: %d events are stored, and the commit returns %v", key, n, err)
+		for _, prepared := range []bool{false, true} {
+			key := fmt.Sprint(key, ", prepared: ", prepared)
+			tx := begin(t, db)
+			check(t, box.Record(t.Context(), tx, notes, note{Key: key}))
+			for _, text := range c.statements {
+				if !prepared {
+					_, _ = tx.ExecContext(t.Context(), text)
+				} else if stmt, err := tx.PrepareContext(t.Context(), text); err == nil {
+					_, _ = stmt.ExecContext(t.Context())
+					check(t, stmt.Close())
+				}
+			}
+			err := tx.Commit()
+			if n := count(t, db, "partition_key = '"+key+"'"); n != c.stored || (err != nil) != c.fails {
+				t.Errorf("%s: %d events are stored, and the commit returns %v", key, n, err)
+			}
 		}
 	}
 }

@@ -22,7 +22,7 @@ var ErrRolledBack = errors.New("the database rolled the transaction back before 
 type TxWatch struct {
 	begin, end string
 	pool       *Pool
-	blocks     bool // the server runs commitIfOpen
+	blocks     bool // the server runs CommitIfOpen
 }
 
 // WatchTx returns the watch for db. It costs each transaction at most one round trip on MariaDB. On
@@ -92,11 +92,11 @@ func (w TxWatch) check(ctx context.Context, tx *sql.Tx) error {
 	return nil
 }
 
-const (
-	rolledBack   = `seambus: rolled back`
-	commitIfOpen = `IF @@in_transaction THEN COMMIT; ` + RestoreOnMySQL + `;
+const rolledBack = `seambus: rolled back`
+
+// CommitIfOpen is the block with which [TxWatch.Commit] commits on MariaDB. Package mysqlpipe prepares it.
+const CommitIfOpen = `IF @@in_transaction THEN COMMIT; ` + RestoreOnMySQL + `;
 ELSE SIGNAL SQLSTATE '25000' SET MESSAGE_TEXT = '` + rolledBack + `'; END IF`
-)
 
 // Commit calls [TxWatch.Check], and commits. On MariaDB one block does both, if that saves a round trip.
 func (w TxWatch) Commit(ctx context.Context, t *Tx) error {
@@ -107,7 +107,7 @@ func (w TxWatch) Commit(ctx context.Context, t *Tx) error {
 		return t.Commit()
 	}
 	err := t.CommitBy(func(ctx context.Context) error {
-		_, err := t.SQL.ExecContext(ctx, commitIfOpen)
+		_, err := t.SQL.ExecContext(ctx, CommitIfOpen)
 		return err
 	})
 	if err != nil && strings.Contains(err.Error(), rolledBack) {

@@ -31,7 +31,9 @@ type scene struct {
 
 	db, other *sql.DB
 	writes    atomic.Int64 // each is a round trip
+	parsed    atomic.Int64 // blocks that were sent as text, to run or to prepare them
 	refuses   atomic.Bool  // the server gets blocks with a syntax error, and so answers as MySQL does
+	full      atomic.Bool  // the server prepares nothing, as at max_prepared_stmt_count
 }
 
 type link struct {
@@ -42,6 +44,14 @@ type link struct {
 
 func (l link) Write(p []byte) (int, error) {
 	l.scene.writes.Add(1)
+	if bytes.Contains(p, []byte("NOT ATOMIC")) || bytes.Contains(p, []byte("END IF")) {
+		l.scene.parsed.Add(1)
+	}
+	const header, prepare = 4, 0x16
+	if l.scene.full.Load() && len(p) > header+1 && p[header] == prepare {
+		p = bytes.Clone(p)
+		p[header+1] = ')'
+	}
 	if l.scene.refuses.Load() {
 		p = bytes.Replace(p, []byte("NOT ATOMIC"), []byte("NOT ?TOMIC"), 1)
 	}
@@ -123,7 +133,11 @@ func TestAnEventNeedsEightRoundTripsOnMariaDB(t *testing.T) {
 	for name, step := range map[string]func() error{"record": record, "handle": handle} {
 		s.must(step()) // prepares the statements
 		s.writes.Store(0)
+		s.parsed.Store(0)
 		s.must(step())
+		if n := s.parsed.Load(); n != 0 {
+			t.Errorf("%s: the server parses %d blocks again, want them prepared", name, n)
+		}
 		if n := s.writes.Load(); n != 4 {
 			t.Errorf("%s: %d round trips, want 4: BEGIN, one statement of Seambus, one of the user, and COMMIT", name, n)
 		}
@@ -149,8 +163,11 @@ func (s *scene) begin(level sql.IsolationLevel) (*dbpool.Tx, dbpool.TxWatch) {
 
 func TestTheIsolationLevelIsThatOfOneTransaction(t *testing.T) {
 	s := newScene(t)
-	for _, refuses := range []bool{false, true, true} {
-		s.refuses.Store(refuses)
+	for _, refuses := range []bool{false, false, true, true} {
+		if s.refuses.Swap(refuses) != refuses {
+			s.db.SetMaxIdleConns(0) // closes the connection, which has prepared the blocks
+			s.db.SetMaxIdleConns(1)
+		}
 		for _, level := range []sql.IsolationLevel{sql.LevelReadCommitted, sql.LevelDefault, sql.LevelRepeatableRead} {
 			tx, watch := s.begin(level)
 			before := s.value(tx.SQL, count)
@@ -164,8 +181,16 @@ func TestTheIsolationLevelIsThatOfOneTransaction(t *testing.T) {
 	}
 }
 
-func TestATransactionEndsAsItsCallerIsTold(t *testing.T) {
+func TestATransactionEndsAsItsCallerIsTold(t *testing.T) { endsAsItsCallerIsTold(newScene(t)) }
+
+func TestTransactionsWorkIfTheServerRefusesToPrepareTheirBlocks(t *testing.T) {
 	s := newScene(t)
+	s.full.Store(true)
+	endsAsItsCallerIsTold(s)
+}
+
+func endsAsItsCallerIsTold(s *scene) {
+	t := s.T
 	for _, level := range []sql.IsolationLevel{sql.LevelDefault, sql.LevelReadCommitted} {
 		for _, c := range []struct {
 			name string

@@ -184,7 +184,7 @@ func commitWaitsBeyondTheDeadline(t *testing.T, p *primary) {
 			return errors.Join(err, tx.Commit())
 		}
 		return tx.CommitBy(func(ctx context.Context) error { // as the inbox does on MariaDB
-			_, err := tx.SQL.ExecContext(ctx, `IF @@in_transaction THEN COMMIT; END IF`)
+			_, err := tx.SQL.ExecContext(ctx, dbpool.CommitIfOpen)
 			return err
 		})
 	})
