@@ -242,7 +242,8 @@ func (h *handling) wrap(operation string, err error) error {
 
 func (h *handling) count() {
 	if h.replayed.Sequence != 0 {
-		consume.Of(h.msg).Parked.Settled = true
+		p := &consume.Of(h.msg).Parked
+		p.Settled, p.Handled = true, h.outcome == store.Claimed
 	}
 	switch h.outcome {
 	case store.Claimed:

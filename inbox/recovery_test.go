@@ -268,3 +268,40 @@ func TestLargeOrDamagedEventDoesNotAffectTheOtherKeys(t *testing.T) {
 		b.await(t, 1, `SELECT count(*) FROM seambus_parked`)
 	})
 }
+
+// On PostgreSQL the replay has read all three events when the second one becomes a dead letter.
+func TestEventsReadAheadStayBehindANewDeadLetter(t *testing.T) {
+	onEach(t, func(t *testing.T, b *bundle) {
+		must(t, b.in.Repair(t.Context(), group, "orders", past(numbered(3, 1)...), "ada", "missed"))
+		o := new(order)
+		replayOf(t, b, 1, func(msg *message.Message) {
+			if msg.UUID == "1" {
+				noError(t, b.in.Hold().Put(msg.Context(), dead(keyed("1", "0"), time.Now())))
+				return
+			}
+			noError(t, b.handle(msg, o.handle))
+		})
+		b.await(t, 0, `SELECT count(*) FROM seambus_held WHERE state = 'replay'`)
+		if got := o.of("0"); got != "0" {
+			t.Errorf("handled %q, want only the event before the dead letter", got)
+		}
+	})
+}
+
+// A key ends without another read if its events were all read. One that arrives meanwhile must not be left behind.
+func TestEventParkedAfterTheLastReadIsReplayed(t *testing.T) {
+	onEach(t, func(t *testing.T, b *bundle) {
+		must(t, b.in.Repair(t.Context(), group, "orders", past(numbered(3, 1)...), "ada", "missed"))
+		o := new(order)
+		replayOf(t, b, 1, func(msg *message.Message) {
+			if msg.UUID == "1" {
+				b.live(t, o, keyed("live", "0"))
+			}
+			noError(t, b.handle(msg, o.handle))
+		})
+		b.await(t, 0, `SELECT count(*) FROM seambus_held`)
+		if got := o.of("0"); got != "0 1 2 live" {
+			t.Errorf("handled %q", got)
+		}
+	})
+}

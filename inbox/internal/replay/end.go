@@ -16,8 +16,16 @@ import (
 // mayLinger reports whether the key had a single event, or no live event at its end.
 func (k *key) mayLinger() bool { return k.steps == 1 || k.steps > 1 && !k.held }
 
-// endLinger is the longest time that a key waits for others.
+// endLinger is the longest time that a key waits for others in a small replay.
 const endLinger = 50 * time.Millisecond
+
+// linger returns how long a key may wait for others. The time grows with the number of keys that are
+// leased ahead, up to about [aheadTime], so that a large replay fills its sets.
+func (l *line) linger() time.Duration {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return endLinger * time.Duration(1+4*l.ahead/maxAhead)
+}
 
 // endSet contains keys that are released together.
 type endSet struct {
@@ -70,7 +78,7 @@ func (r *replay) end(keys []*key) {
 	r.keys.Go(func() {
 		select {
 		case <-set.closed:
-		case <-time.After(endLinger):
+		case <-time.After(r.line.linger()):
 		case <-r.taking.Done():
 		}
 		for some := range slices.Chunk(r.line.seal(set), inboxstore.MaxSet) {

@@ -15,31 +15,50 @@ import (
 // dueWithin is how early an event counts as due, because databases round times.
 const dueWithin = time.Millisecond
 
-// run takes one step for a key, and puts the key back into the line if it has more to do.
+// run takes a step for each event that was read together with head. An event needs no new read if this
+// process has just handled the one before it. The time limit bounds how long a lost lease or an operator's
+// change goes unnoticed.
 func (r *replay) run(k *key, head *inboxstore.Head) {
-	read := time.Now()
+	for read := time.Now(); ; head = head.Next {
+		more, handled := r.turn(k, head, read)
+		switch {
+		case !more:
+			return
+		case handled && head.Last && k.mayLinger():
+			r.end([]*key{k})
+			return
+		case !handled || head.Next == nil || time.Since(read) > r.set.Lease/10 || r.taking.Err() != nil:
+			r.advance(0, k)
+			return
+		}
+		r.advance(1)
+	}
+}
+
+// turn waits for a slot and takes one step. If more is false, the caller no longer owns the key.
+func (r *replay) turn(k *key, head *inboxstore.Head, read time.Time) (more, handled bool) {
 	release := r.acquire(head)
 	if k.late = release == nil; k.late {
 		r.line.stepped(time.Hour)
 		r.advance(-1, k)
-		return
+		return false, false
 	}
 	r.advance(-1)
 	began := time.Now()
 	head.Read = head.Read.Add(began.Sub(read))
-	more, err := r.step(k.Lease, head, k.renew.C)
+	more, handled, err := r.step(k.Lease, head, k.renew.C)
 	release()
 	if r.line.stepped(time.Since(began)) {
 		signal(r.wake)
 	}
 	if err != nil || !more {
 		r.leave(err, k)
-		return
+		return false, false
 	}
 	r.steps.Worked()
 	k.steps++
 	k.held = head.State == string(inboxstore.StateHeld)
-	r.advance(0, k)
+	return true, handled
 }
 
 // acquire waits for a slot and, for a large event, for the memory of its payload. It returns nil on
@@ -98,31 +117,32 @@ func hasWork(head *inboxstore.Parked) bool {
 }
 
 // step replays the first event of a key. It reports whether to continue with the next one. If not, it
-// has given the lease back, or returns an error.
-func (r *replay) step(lease inboxstore.Lease, first *inboxstore.Head, renew <-chan time.Time) (more bool, err error) {
+// has given the lease back, or returns an error. handled is true if this step has handled exactly that event.
+func (r *replay) step(lease inboxstore.Lease, first *inboxstore.Head, renew <-chan time.Time) (more, handled bool, err error) {
 	head, found := first.Parked, true
 	if first.Partial {
 		head, found, err = r.Store.Lanes.Head(r.taking, r.DB, lease)
 	}
 	switch {
 	case err != nil:
-		return false, err
+		return false, false, err
 	case !found || !hasWork(&head):
-		return true, nil
+		return true, false, nil
 	case head.Waiting.Alone():
-		return r.stepUnordered(lease, renew)
+		more, err = r.stepUnordered(lease, renew)
+		return more, false, err
 	case head.Waiting != nil && head.Waiting.Due.Sub(head.Read) > dueWithin:
 		// The key was due for an earlier event.
-		return false, r.wait(lease, &head, nil, head.Waiting.Due.Sub(head.Read))
+		return false, false, r.wait(lease, &head, nil, head.Waiting.Due.Sub(head.Read))
 	}
 	acked, failed, delay := r.deliver(lease, &head, renew)
 	if failed.Alone() {
-		return true, r.noteFailure(lease, &head, failed)
+		return true, false, r.noteFailure(lease, &head, failed)
 	}
 	if acked == nil {
-		return false, r.wait(lease, &head, failed, delay)
+		return false, false, r.wait(lease, &head, failed, delay)
 	}
-	return true, r.remove(&head, acked)
+	return true, acked.Handled && !first.Partial, r.remove(&head, acked)
 }
 
 // remove makes sure that an acknowledged event is no longer parked.

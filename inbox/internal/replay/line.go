@@ -8,8 +8,9 @@ import (
 )
 
 // A leased key goes round a circle: a statement reads its first event, the key waits for a slot, and it
-// takes one step. The statements that read first events and end leases each serve many keys. To make
-// these sets large, a replay with quick handlers leases more keys than it has slots.
+// takes one step. On PostgreSQL the statement also reads the next few events, which then only wait for a
+// slot. The statements that read first events and end leases each serve many keys. To make these sets
+// large, a replay with quick handlers leases more keys than it has slots.
 
 const (
 	// maxAhead limits the keys that are leased beyond the slots, and aheadTime the time for which they

@@ -169,7 +169,8 @@ func (s *Backfills) ParkPast(ctx context.Context, tx *sql.Tx, b *Backfill, event
 		p.Sequence = b.Next + int64(i)
 	}
 	lanes := each(events, (*Parked).In)
-	if err := s.lanes.lockAs(ctx, tx, `'replay', `+atOnce, lanes); err != nil {
+	// With this condition, PostgreSQL locks a row without writing a new version of it.
+	if err := s.lanes.lockAs(ctx, tx, `'replay', `+atOnce, `{postgres  WHERE false}`, lanes); err != nil {
 		return err
 	}
 	events, parked, err := s.notDiscarded(ctx, tx, b, events)
@@ -187,7 +188,10 @@ func (s *Backfills) ParkPast(ctx context.Context, tx *sql.Tx, b *Backfill, event
 	if err == nil && len(fresh) > 0 {
 		err = s.parked.appendNew(ctx, tx, fresh)
 	}
-	if err != nil {
+	if err == nil && len(fresh) == len(lanes) { // a new event that is ready changes nothing for a lane in replay
+		lanes, err = s.lanes.onlyHeld(ctx, tx, lanes)
+	}
+	if err != nil || len(lanes) == 0 {
 		return err
 	}
 	return s.lanes.settle(ctx, tx, lanes)

@@ -44,13 +44,13 @@ const (
 // lockLanes locks the rows of lanes. It inserts a missing row as held, so settle must follow unless
 // the lane is to stay held.
 func (s *Lanes) lockLanes(ctx context.Context, tx *sql.Tx, lanes ...Lane) error {
-	return s.lockAs(ctx, tx, `'held', {none}`, lanes)
+	return s.lockAs(ctx, tx, `'held', {none}`, "", lanes)
 }
 
-// lockAs is lockLanes with the state and the time for missing rows.
-func (s *Lanes) lockAs(ctx context.Context, tx *sql.Tx, missing string, lanes []Lane) error {
+// lockAs is lockLanes with the state and the time for missing rows. end follows the update of the others.
+func (s *Lanes) lockAs(ctx context.Context, tx *sql.Tx, missing, end string, lanes []Lane) error {
 	text, args := insertSet(s.run, `INSERT INTO seambus_held (grp, topic, partition_key, since, state, not_before)`, `(?, ?, ?, {now}, `+missing+`)`,
-		` ON CONFLICT (grp, topic, partition_key) DO UPDATE SET touched = seambus_held.touched + 1`,
+		` ON CONFLICT (grp, topic, partition_key) DO UPDATE SET touched = seambus_held.touched + 1`+end,
 		slices.Compact(slices.SortedFunc(slices.Values(lanes), Lane.Compare)), func(l Lane) []any { return []any{l.Group, l.Topic, l.Key} })
 	_, err := s.run.Exec(ctx, tx, text, args...)
 	return err
@@ -130,6 +130,14 @@ func (s *Lanes) settle(ctx context.Context, tx *sql.Tx, lanes []Lane, ready ...*
 		}
 		return ""
 	})
+}
+
+// onlyHeld returns those of the locked lanes that are not in replay.
+func (s *Lanes) onlyHeld(ctx context.Context, tx *sql.Tx, lanes []Lane) ([]Lane, error) {
+	group, topic := lanes[0].Group, lanes[0].Topic
+	where, args := s.run.among(lanesByKey, toRead, each(lanes, Lane.key), group, topic)
+	keys, err := dbpool.Collect(ctx, s.run.Runner, tx, dbpool.Column[string], `SELECT partition_key FROM `+lanesByKey.from()+where+` AND state = 'held'`, args...)
+	return each(keys, func(key string) Lane { return Lane{Group: group, Topic: topic, Key: key} }), err
 }
 
 // LockHeld reports whether a lane is held. It locks the lane's row, so the answer stays true until
@@ -258,47 +266,6 @@ const (
 // blocksRow is blocksLane for a row of seambus_held. With a parameter beside its columns, MariaDB would sort the lane.
 var blocksRow = strings.NewReplacer("$1", "seambus_held.grp", "$2", "seambus_held.topic", "$3", "seambus_held.partition_key",
 	"seambus_parked", "seambus_parked {index seambus_parked_key}").Replace(blocksLane)
-
-// Head is the first event of a lane, as [Lanes.Heads] reads it.
-type Head struct {
-	Parked
-
-	// Partial is true if the event is large or cannot be decoded. [Lanes.Head] then returns the
-	// whole event, or the error.
-	Partial bool
-	// Size is that of the whole payload.
-	Size int
-}
-
-// headColumns leaves out large payloads, because hundreds of heads may wait in memory. A lane with a
-// lease has no due time.
-var headColumns = strings.NewReplacer("payload", "CASE WHEN length(payload) <= 32768 THEN payload END", laneDue, "NULL").Replace(parkedColumns)
-
-// Heads is [Lanes.Head] for several lanes. It returns the events by the keys of their lanes. If limits
-// is false, it does not read the tables of backfills, and sets no [Parked.Exempt].
-func (s *Lanes) Heads(ctx context.Context, leases []Lease, limits bool) (map[string]*Head, error) {
-	lanes, tokens := tokensOf(leases)
-	from, args := s.withFirst(`{sqlite CROSS JOIN}{postgres JOIN}{mysql STRAIGHT_JOIN}`, lanes)
-	exempt := `false`
-	if limits {
-		exempt = isExempt
-	}
-	heads := make(map[string]*Head)
-	return heads, s.run.Rows(ctx, s.run.db, func(rows *sql.Rows) (err error) {
-		var h Head
-		var server, token int64
-		var size int
-		var exempt bool
-		if h.Parked, err = scanParked(withMore{rows, []any{&server, &exempt, &size, &token}}); err != nil && h.Message == nil {
-			return err
-		}
-		h.Server, h.Exempt, h.Size, h.Partial = server, exempt, size, err != nil || len(h.Message.Payload) < size
-		if token == tokens[h.Lane] {
-			heads[h.Lane] = &h
-		}
-		return nil
-	}, `SELECT `+headColumns+`, `+dialect.ServerID+`, `+exempt+`, length(payload), token`+from+` WHERE in_replay AND head <= `+replayedUpTo, args...)
-}
 
 // Head returns the first event in a lane that the rest of the lane waits for. It returns false if
 // the lane has no such event, or if the lease is lost. While a backfill runs, it returns no live events.

@@ -97,3 +97,19 @@
   package: inbox
   test: TestPastEventsKeepTheirBytes/postgres
   level: all
+
+- promise: An event that the replay has read ahead stays behind a new dead letter.
+  file: inbox/internal/replay/key.go
+  old: 'case !handled || '
+  new: 'case '
+  package: inbox
+  test: TestEventsReadAheadStayBehindANewDeadLetter/postgres
+  level: all
+
+- promise: The replay reads ahead only events that wait for nothing but their turn.
+  file: internal/store/inboxstore/heads.go
+  old: ' || h.Waiting != nil'
+  new: ''
+  package: internal/store/inboxstore
+  test: TestHeadsLinkOnlyEventsThatWaitForTheirTurn
+  level: all
