@@ -57,7 +57,8 @@ func TestOnPostgresDeferringIsInvisibleInTheSession(t *testing.T) {
 	t.Log("seed", seed)
 	rng, d := rand.New(rand.NewPCG(seed, 0)), dialecttest.Postgres(t)
 	db, _, _ := withThing(t, d)
-	run(t, db, `CREATE TABLE orders (id serial, n int)`, `CREATE TABLE deferred (n int UNIQUE INITIALLY DEFERRED)`)
+	run(t, db, `CREATE TABLE orders (id serial, n int)`, `CREATE TABLE deferred (n int UNIQUE INITIALLY DEFERRED)`,
+		`ALTER SEQUENCE orders_id_seq RESTART 1000000`) // a script compares it with lastval, so it must never equal the outbox's sequence
 	for _, mode := range []pgx.QueryExecMode{pgx.QueryExecModeCacheStatement, pgx.QueryExecModeExec, pgx.QueryExecModeDescribeExec} {
 		plain, piped := newPostgresSession(t, d, mode, false), newPostgresSession(t, d, mode, true)
 		for range 8 {
