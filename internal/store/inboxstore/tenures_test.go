@@ -38,7 +38,7 @@ func TestRetirementThatTwoProcessesRecordIsOneGap(t *testing.T) {
 			t.Fatal(err)
 		}
 		gaps := in.Of("orders", "mail").Facts.Gaps
-		if len(gaps) != 1 || gaps[0].From.Sub(reached).Abs() > time.Hour || gaps[0].To.IsZero() {
+		if len(gaps) != 1 || gaps[0].From.Before(reached.Add(-time.Hour)) || gaps[0].From.After(reached.Add(time.Hour)) || gaps[0].To.IsZero() {
 			t.Errorf("got the gaps %v, want one from %v that has ended", gaps, reached)
 		}
 	})
