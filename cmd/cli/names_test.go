@@ -120,6 +120,7 @@ func withQueues(broker, text string, subscriptions ...string) string {
 }
 
 func TestANameThatOnlyTheBrokerKnowsExists(t *testing.T) {
+	testlevel.Nightly(t)
 	before := lookupTimeout
 	lookupTimeout = 2 * time.Minute // for a busy machine
 	t.Cleanup(func() { lookupTimeout = before })
@@ -144,6 +145,7 @@ func TestANameThatOnlyTheBrokerKnowsExists(t *testing.T) {
 
 // The lines that a failed start shows are all that the file needs.
 func TestAStartShowsTheLinesThatCreateNeeds(t *testing.T) {
+	testlevel.Nightly(t)
 	onEachBroker(t, func(t *testing.T, broker, text string) {
 		text = withQueues(broker, text, "orders/checkout")
 		lines := regexp.MustCompile(`under its (\w+) setting:\n(.*)`)

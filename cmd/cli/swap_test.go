@@ -188,6 +188,7 @@ func TestARunningSystemMovesFromSQLToKafkaToSQSAndBack(t *testing.T) {
 
 func TestARunningSystemMovesToRabbitMQAndBack(t *testing.T) {
 	t.Parallel()
+	testlevel.Nightly(t)
 	testlevel.Server(t, "SEAMBUS_TEST_RABBITMQ_URL")
 	m := startMovingSystem(t, "sql", "billing")
 	billing := m.groups[0]

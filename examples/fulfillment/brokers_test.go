@@ -80,6 +80,7 @@ func TestReportIsTheSameOnEveryBroker(t *testing.T) {
 }
 
 func TestChaosChangesNothingOnAnyBroker(t *testing.T) {
+	testlevel.Nightly(t)
 	testlevel.Long(t)
 	t.Parallel()
 	args := []string{"--orders", testlevel.Size("30", "30", "60"), "--seed", "5", "--json"}

@@ -33,6 +33,7 @@ const streamProducers = 16
 // The program uses InTx and Handle, because it runs on all databases. Here pgxoutbox.Send and pgxbus.Writes
 // replace them, with the same tables and the same report.
 func TestIncidentsStreamEndsInTheSameStateWithQueuedStatements(t *testing.T) {
+	testlevel.Nightly(t)
 	url := testlevel.Server(t, testlevel.PostgresVariable)
 	path := writeInput(t, generated(t, 9, 40)...)
 	if os.Getenv("SEAMBUS_TEST_INCIDENTS") != "" {

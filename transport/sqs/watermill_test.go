@@ -25,6 +25,7 @@ import (
 // A service that uses only watermill-aws reads this transport's messages from a FIFO queue, and
 // this transport reads messages of watermill-aws.
 func TestInteropWithWatermillAWS(t *testing.T) {
+	testlevel.Nightly(t)
 	onEmulators(t, func(t *testing.T, name string, cfg aws.Config) {
 		topic := fresh()
 		client := awssqs.NewFromConfig(cfg)

@@ -23,6 +23,7 @@ SELECT concat('%d-', n), $1, 'x', $2, '', %d, %d, {ago $3}{mysql , CONCAT($1, 0x
 }
 
 func TestQuestionsAboutHeldRowsReadNoMoreOfALargerBacklog(t *testing.T) {
+	testlevel.Nightly(t)
 	testlevel.Long(t)
 	t.Parallel()
 	dialecttest.Each(t, func(t *testing.T, d dialecttest.Database) {
