@@ -205,6 +205,8 @@ type Try struct {
 	Result                    Result
 	// Interrupted is true if the context of the attempt has ended.
 	Interrupted bool
+	// IDTaken is true if the inbox has refused the event, because another event has its ID.
+	IDTaken bool
 	// Generation changes when an operator repeats the event.
 	Generation string
 	// Steps is empty unless the handler has two steps.

@@ -32,8 +32,8 @@ func (c *checker) attempts(s *story) {
 		// Deliveries that overlap share the count. Each copy may overlap with a replay from the inbox.
 		spent += len(c.Disturbances) + s.results(Interrupted) + len(s.sent)
 	}
-	if c.lostItsID(s) { // the dead letter has one attempt
-		spent++
+	if c.lostItsID(s) { // like a permanent error, the refusal is repeated if its dead letter could not be written
+		spent += max(1, count(s.tries, func(t Try) bool { return t.IDTaken }))
 	}
 	counted := 0
 	for _, call := range s.calls {

@@ -10,7 +10,13 @@ func TestAnEventThatSharesItsIDMayBeADeadLetterButNotLost(t *testing.T) {
 		h.Writes[0].Events[0].SharedID, h.Writes[1].Events[0].SharedID = "x", "x"
 	}
 	secondIsDead := all(applies("a"), call("a", 1, Fine), unreadLetter("b"))
+	refused := func(h *History) {
+		h.Tries = append(h.Tries, Try{Group: "g", ID: "b", Result: Failed, IDTaken: true})
+	}
+	twoAttempts := func(h *History) { h.End.Records[len(h.End.Records)-1].Attempts = 2 }
 	checkCases(t, map[string]ruleCase{
+		"refused twice": {all(shared, secondIsDead, refused, refused, twoAttempts), ""},
+		"counted twice": {all(shared, secondIsDead, refused, twoAttempts), "attempt counted without a failure"},
 		"dead letter":   {all(shared, secondIsDead), ""},
 		"its own ID":    {secondIsDead, early},
 		"dropped":       {all(shared, applies("a")), "lost"},
