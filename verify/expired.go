@@ -50,10 +50,10 @@ func (c *comparison) stopped(ctx context.Context) bool {
 	return err == nil && state.Members == 0
 }
 
-// readInTime reports whether the group has read the topic while the broker had the row's event. That its id
-// has expired is then as ordinary as the expiry of a row.
+// readInTime reports whether the group is known to have caught up while the broker had the row's event.
+// That its ID has expired is then as ordinary as the expiry of a row.
 func (c *comparison) readInTime(row *outboxstore.Entry) bool {
 	r := c.inbox.Reading
 	inGap := row.Published.After(r.GapFrom) && row.Published.Before(r.GapSeen)
-	return c.options.Since.IsZero() && row.Published.Before(r.Reached) && !inGap
+	return c.options.Since.IsZero() && row.Published.Before(r.Confirmed) && !inGap
 }

@@ -20,7 +20,7 @@
 //   - The group has no inbox, or stores its dead letters outside the inbox.
 //   - The inbox may have deleted the event's ID, because the event is older than the inbox's
 //     retention or an operator ran `seambus inbox forget`. An old event is excluded from the
-//     comparison only if the group is known to have been reading the topic at the time.
+//     comparison only if the broker has confirmed that the group caught up after it was published.
 //   - The event was recorded before the group first started. A group with begin_with: new skips
 //     such events on purpose, so they are counted separately ([Group].BeforeGroup) and the status
 //     can still be complete. This does not apply to an event that the relay published more than a

@@ -24,7 +24,11 @@ type Broker struct {
 // Reading says how far a group has read its topic. The inbox keeps ids by it, and package verify learns
 // from it whether events may have expired unread. Times are in microseconds since 1970.
 type Reading struct {
-	// Reached is the time up to which the group has finished the broker's events. Zero means unknown.
+	// Confirmed is the time up to which the broker has confirmed that the group has finished its
+	// events. Zero means never. Only this time proves that an event is no longer waiting.
+	Confirmed int64 `json:"confirmed,omitempty"`
+	// Reached estimates the same time. It also advances while the group runs on a broker that does not
+	// report the age of its backlog, because a busy group would otherwise keep its IDs forever.
 	Reached int64 `json:"reached"`
 	// Strict is true if the group's ids expire however far it has read.
 	Strict bool `json:"strict,omitempty"`
@@ -50,15 +54,16 @@ func (r Reading) At(now int64) Reading {
 }
 
 // Next returns r after a look at the broker. behind is the age of the oldest waiting event, and negative
-// if it is unknown.
-func (r Reading) Next(expiry, behind time.Duration, now int64) Reading {
+// if it is unknown. In that case, running says whether to assume that the group has caught up.
+func (r Reading) Next(expiry, behind time.Duration, running bool, now int64) Reading {
 	r = r.At(now)
-	switch {
-	case r.Reached == 0:
-		r.Reached = now
-	case behind >= 0:
-		r.Reached = max(r.Reached, now-behind.Microseconds())
+	if behind >= 0 {
+		r.Confirmed = max(r.Confirmed, now-behind.Microseconds())
 	}
+	if r.Reached == 0 || behind < 0 && running {
+		r.Reached = max(r.Reached, now)
+	}
+	r.Reached = max(r.Reached, r.Confirmed)
 	if expiry >= 0 {
 		r.Expiry = expiry
 	}

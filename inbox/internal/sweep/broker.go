@@ -55,16 +55,13 @@ func (s *Sweeper) withReading(change typesChange, t consume.Types, b *consume.Br
 		return change
 	}
 	behind, expiry := t.Backlog(), b.Expiry
-	caughtUp := time.Since(time.UnixMicro(s.started.Load())) >= min(catchUp, s.cfg.Interval)
-	if behind < 0 && !b.Paused && caughtUp {
-		behind = 0
-	}
+	running := !b.Paused && time.Since(time.UnixMicro(s.started.Load())) >= min(catchUp, s.cfg.Interval)
 	if expiry > 0 {
 		expiry = max(expiry, 2*s.cfg.Interval) // otherwise the time between two sweeps would be a gap
 	}
 	return func(stored consume.Types, now int64) consume.Types {
 		next := change(stored, now)
-		next.Reading = stored.Reading.Next(expiry, behind, now)
+		next.Reading = stored.Reading.Next(expiry, behind, running, now)
 		next.Reading.Strict = s.cfg.Strict
 		return next
 	}

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/seambus/seambus/internal/consume"
 	"github.com/seambus/seambus/internal/db/dialect"
 	"github.com/seambus/seambus/internal/flow/clock"
 	"github.com/seambus/seambus/internal/store/inboxstore"
@@ -22,7 +23,7 @@ const retirePoll = 5 * time.Second
 // replicas run it until the end of a rollout, and a service that shares the inbox may run it forever.
 // RunRetirements logs errors, and returns when ctx is canceled.
 func (s *Sweeper) RunRetirements(ctx context.Context, subs []inboxstore.Subscription) {
-	recorded := make(map[inboxstore.Subscription]int64)
+	recorded := make(map[inboxstore.Subscription]consume.Reading)
 	for failing := false; ; {
 		pending, err := s.retire(ctx, subs, recorded)
 		if ctx.Err() != nil {
@@ -44,7 +45,7 @@ func (s *Sweeper) RunRetirements(ctx context.Context, subs []inboxstore.Subscrip
 
 // retire reports whether a process still runs one of subs. recorded contains how far each subscription had
 // read when this process last recorded its retirement.
-func (s *Sweeper) retire(ctx context.Context, subs []inboxstore.Subscription, recorded map[inboxstore.Subscription]int64) (pending bool, _ error) {
+func (s *Sweeper) retire(ctx context.Context, subs []inboxstore.Subscription, recorded map[inboxstore.Subscription]consume.Reading) (pending bool, _ error) {
 	store := s.cfg.Store.Subscriptions
 	presences, err := store.Presences(ctx)
 	if err != nil {
@@ -61,18 +62,18 @@ func (s *Sweeper) retire(ctx context.Context, subs []inboxstore.Subscription, re
 				return false, fmt.Errorf("read seambus_audit: %w", err)
 			}
 		}
-		reached, ran, err := store.Reached(ctx, sub)
+		reading, ran, err := store.Reading(ctx, sub)
 		if err != nil {
 			return false, fmt.Errorf("read seambus_retentions: %w", err)
 		}
 		// A standalone router is not counted as a member, and would otherwise be retired again and again.
-		if last, found := recorded[sub]; !ran || retired[sub] || found && last == reached {
+		if last, found := recorded[sub]; !ran || retired[sub] || found && last == reading {
 			continue
 		}
-		if err := store.Retire(ctx, sub, reached); err != nil {
+		if err := store.Retire(ctx, sub, reading); err != nil {
 			return false, fmt.Errorf("write seambus_audit: %w", err)
 		}
-		recorded[sub] = reached
+		recorded[sub] = reading
 	}
 	return pending, nil
 }

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"time"
 
+	"github.com/seambus/seambus/internal/consume"
 	"github.com/seambus/seambus/internal/db/dialect"
 	"github.com/seambus/seambus/internal/events/fate"
 )
@@ -34,22 +35,22 @@ func (s *Subscriptions) Retired(ctx context.Context) (map[Subscription]bool, err
 	}, `SELECT grp, topic, action`+tenureEntries+` ORDER BY seq`)
 }
 
-// Reached returns the time up to which a subscription has finished the broker's events, by the database's
-// clock, or zero if that is unknown. ran is false if no bus has run the subscription on this inbox.
-func (s *Subscriptions) Reached(ctx context.Context, sub Subscription) (micros int64, ran bool, _ error) {
+// Reading returns how far a subscription has read, by the database's clock. ran is false if no bus has
+// run the subscription on this inbox.
+func (s *Subscriptions) Reading(ctx context.Context, sub Subscription) (_ consume.Reading, ran bool, _ error) {
 	stored, _, err := s.types(ctx, sub)
 	if errors.Is(err, sql.ErrNoRows) {
-		return 0, false, nil
+		return consume.Reading{}, false, nil
 	}
-	return decodeTypes([]byte(stored)).Reading.Reached, stored != "", err
+	return decodeTypes([]byte(stored)).Reading, stored != "", err
 }
 
-// Retire records that a subscription no longer runs on this inbox. reached is the result of
-// [Subscriptions.Reached].
-func (s *Subscriptions) Retire(ctx context.Context, sub Subscription, reached int64) error {
+// Retire records that a subscription no longer runs on this inbox. r is the result of
+// [Subscriptions.Reading].
+func (s *Subscriptions) Retire(ctx context.Context, sub Subscription, r consume.Reading) error {
 	var detail string
-	if reached != 0 {
-		detail = time.UnixMicro(reached).UTC().Format(time.RFC3339Nano)
+	if r.Confirmed != 0 {
+		detail = time.UnixMicro(r.Confirmed).UTC().Format(time.RFC3339Nano)
 	}
 	_, err := s.run.Exec(ctx, s.run.db, insertAudit, "seambus", "the service lists the subscription under retired", actionRetire, sub.Group, sub.Topic, "", "", "", detail)
 	return err

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/seambus/seambus/internal/consume"
 	"github.com/seambus/seambus/internal/db/dialect"
 	store "github.com/seambus/seambus/internal/store/inboxstore"
 	"github.com/seambus/seambus/internal/testkit/dialecttest"
@@ -25,7 +26,8 @@ func TestRetirementThatTwoProcessesRecordIsOneGap(t *testing.T) {
 		}
 		subs, mail := s.Subscriptions, store.Subscription{Group: "mail", Topic: "orders"}
 		reached := time.Now().Add(-48 * time.Hour)
-		err = errors.Join(subs.SetRetention(ctx, mail, store.Retention{}), subs.Retire(ctx, mail, reached.UnixMicro()), subs.Retire(ctx, mail, 0))
+		err = errors.Join(subs.SetRetention(ctx, mail, store.Retention{}),
+			subs.Retire(ctx, mail, consume.Reading{Confirmed: reached.UnixMicro()}), subs.Retire(ctx, mail, consume.Reading{}))
 		if retired, readErr := subs.Retired(ctx); errors.Join(err, readErr) != nil || !retired[mail] {
 			t.Fatalf("retired: %v, %v, %v", retired, err, readErr)
 		}

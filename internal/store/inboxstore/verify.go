@@ -31,7 +31,7 @@ type GroupReader struct {
 
 // Reading is a [consume.Reading] by this process's clock.
 type Reading struct {
-	Reached, GapFrom, GapSeen time.Time
+	Confirmed, Reached, GapFrom, GapSeen time.Time
 	// Expires is true if the broker deletes unread events after some time.
 	Expires bool
 }
@@ -76,7 +76,7 @@ func (s *GroupReader) setTypes(stored []byte) {
 	s.Facts.Decoder = t.Decoder
 	s.Facts.Beginning = s.tables.Time(t.Beginning)
 	r := t.Reading.At(s.tables.Micros(time.Now()))
-	s.Reading = Reading{s.tables.Time(r.Reached), s.tables.Time(r.GapFrom), s.tables.Time(r.GapSeen), r.Expiry > 0}
+	s.Reading = Reading{s.tables.Time(r.Confirmed), s.tables.Time(r.Reached), s.tables.Time(r.GapFrom), s.tables.Time(r.GapSeen), r.Expiry > 0}
 	if t.Ignored != nil {
 		s.Facts.Types = make(map[string]fate.Type)
 	}
