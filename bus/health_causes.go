@@ -93,7 +93,7 @@ func (f *finding) unreached() bool {
 	case f.explain == nil, errors.Is(f.Err, stall.ErrStalled), dialect.TroubleOf(f.Err).HidesTable():
 		return false
 	default:
-		return f.Blocks || errors.Is(f.Err, dbpool.ErrFull)
+		return f.Blocks || dbpool.Overloaded(f.Err)
 	}
 }
 

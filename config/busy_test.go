@@ -62,6 +62,39 @@ func TestAFullPoolIsReadyUntilItsDatabaseIsGone(t *testing.T) {
 	}
 }
 
+// A process without CPU time misses the deadline of a check, although its pool has room.
+func TestLateCheckIsReadyUntilItsDatabaseIsGone(t *testing.T) {
+	t.Parallel()
+	for name, pools := range map[string]config.Option{"database/sql": config.WithDrivers(), "pgxpool": pgxdb.WithPools()} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			d, proxy := dialecttest.Behind(t, dialecttest.Postgres(t))
+			s := configtest.Open(t, fmt.Sprintf("%sdatabases: {main: {url: %q}}\n", busyService, d.DSN), pools)
+			bus.Handle(s.Bus(), event.NewTopic("orders", revised{}), "billing", func(context.Context, revised) error { return nil })
+			late, cancel := context.WithTimeout(t.Context(), 0)
+			defer cancel()
+			blocks := func() bool {
+				found := slices.DeleteFunc(s.Bus().Health(late), func(p bus.Problem) bool {
+					return p.Part != "outbox default" && p.Part != "inbox"
+				})
+				if len(found) != 1 {
+					t.Fatalf("want one problem for the database, got %v", found)
+				}
+				return found[0].Blocks
+			}
+			if blocks() {
+				t.Fatal("a late check makes the process unready")
+			}
+			for range 2 {
+				proxy.Cut()
+				await.That(t, "the process is unready", blocks)
+				proxy.Restore()
+				await.That(t, "the process is ready, although its checks are still late", func() bool { return !blocks() })
+			}
+		})
+	}
+}
+
 func TestDatabaseThatIsDownIsOneProblem(t *testing.T) {
 	t.Parallel()
 	d, proxy := dialecttest.Behind(t, dialecttest.Postgres(t))

@@ -73,9 +73,10 @@
 // these connections, so if the handlers of one subscription hang, the others may have to wait until
 // one of them times out.
 //
-// If the pool is full, the readiness probe pings the database in the background. With a pool from
-// package config or a pgxpool, the ping uses a connection outside the pool and times out after 5
-// seconds. With any other sql.DB, it waits for a pooled connection and times out after 15 seconds.
+// If the readiness probe times out, for example because the pool is full, it pings the database in
+// the background. With a pool from package config or a pgxpool, the ping uses a connection outside
+// the pool and times out after 5 seconds. With any other sql.DB, it waits for a pooled connection
+// and times out after 15 seconds.
 // If you open the pool yourself, set a connect timeout, because an unanswered login can block the
 // pool. On a pgxpool, also set PingTimeout.
 //

@@ -13,12 +13,18 @@ import (
 	"github.com/seambus/seambus/internal/db/dialect"
 )
 
-// A health check that gets no connection has not seen the database. The pool may be full because the
-// service is busy, or because the database hangs. This file tells the two apart: it pings the database
-// in the background, if possible on a connection outside the pool.
+// A health check that times out has not seen the database. The service may be so busy that the check gets
+// no connection or no CPU time, or the database may hang. This file tells the two apart: it pings the
+// database in the background with a longer timeout, if possible on a connection outside the pool.
 
 // ErrFull is wrapped by the error of a check that has only waited for a connection.
 var ErrFull = errors.New("the pool is full")
+
+var errLate = errors.New("the process or its database is slow")
+
+// Overloaded reports whether err is that of a check that has timed out, although its database is not
+// known to have failed; see [Health.Begin].
+func Overloaded(err error) bool { return errors.Is(err, ErrFull) || errors.Is(err, errLate) }
 
 // loginPatience is how long a new connection and its ping may take.
 const loginPatience = 5 * time.Second
@@ -38,9 +44,9 @@ func NewHealth(db *sql.DB, stop <-chan struct{}) *Health {
 	return &Health{conns: Of(db).Connections(), stop: stop}
 }
 
-// Begin is called before a check. Pass the check's error to explain. If the check has timed out in a
-// full pool, explain returns an error that wraps [ErrFull], unless the database is known not to
-// answer. It returns other errors unchanged, and does not block.
+// Begin is called before a check. Pass the check's error to explain. If the check has timed out, explain
+// returns an error for which [Overloaded] is true, unless the database is known not to answer. In a full
+// pool, that error wraps [ErrFull]. explain returns other errors unchanged, and does not block.
 //
 // Checks that run together share one explain, so that they agree even if the ping ends between them.
 func (h *Health) Begin() (explain func(err error, timedOut bool) error) {
@@ -51,7 +57,7 @@ func (h *Health) Begin() (explain func(err error, timedOut bool) error) {
 		queued := full || h.conns.Full() || h.conns.allOpen() && h.conns.waits() > waits
 		h.mu.Lock()
 		defer h.mu.Unlock()
-		if !timedOut || !queued {
+		if !timedOut {
 			h.failure = err
 			return err
 		}
@@ -59,10 +65,16 @@ func (h *Health) Begin() (explain func(err error, timedOut bool) error) {
 			h.pinging = true
 			go h.ping()
 		}
-		if failure := known(); failure != nil {
+		switch failure := known(); {
+		case failure != nil && queued:
 			return fmt.Errorf("the pool is full, and the database has failed: %w", failure)
+		case failure != nil:
+			return fmt.Errorf("the database has failed (%w), and the check is late: %w", failure, err)
+		case queued:
+			return fmt.Errorf("%w: all %d connections are in use, so the check got none in time", ErrFull, h.conns.Size())
+		default:
+			return fmt.Errorf("%w: %w", errLate, err)
 		}
-		return fmt.Errorf("%w: all %d connections are in use, so the check got none in time", ErrFull, h.conns.Size())
 	}
 }
 

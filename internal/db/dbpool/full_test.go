@@ -82,6 +82,34 @@ func TestAFullPoolIsToldFromADatabaseThatHangs(t *testing.T) {
 	})
 }
 
+func TestLateCheckIsToldFromADatabaseThatHangs(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		server := new(freezing)
+		db, _ := poolOfOne(t, server)
+		dbpool.Of(db).Describe(dbpool.Settings{Connector: server})
+		h := dbpool.NewHealth(db, t.Context().Done())
+		want := func(when string, overloaded bool) {
+			t.Helper()
+			err := h.Begin()(context.DeadlineExceeded, true)
+			if dbpool.Overloaded(err) != overloaded || errors.Is(err, dbpool.ErrFull) {
+				t.Errorf("%s: got %v", when, err)
+			}
+			synctest.Wait()
+		}
+		for range 2 {
+			want("the database answers", true)
+			server.frozen.Store(true)
+			want("the database begins to hang", true)
+			await.Virtual(5*time.Second - time.Millisecond)
+			want("just before the ping times out", true)
+			server.frozen.Store(false) // only later pings succeed
+			await.Virtual(2 * time.Millisecond)
+			want("after the ping has timed out", false)
+		}
+	})
+}
+
 func TestPingOfAPoolWithoutAConnectorWaitsInItsQueue(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {

@@ -7,7 +7,7 @@
 //
 // database.go has [Database], through which all parts of a process share what they know about a pool.
 // Each pool has one judge: outage.go keeps its verdict, work.go and server.go have its two questions,
-// full.go tells a busy pool from a server that hangs, and lost.go says when an outage or a silence has lasted.
+// full.go tells a busy process from a server that hangs, and lost.go says when an outage or a silence has lasted.
 //
 // connections.go divides a pool's connections, and idle.go ends transactions of frozen processes.
 package dbpool
