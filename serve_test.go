@@ -62,7 +62,8 @@ func serveOnPipes(t *testing.T) (get func(path string) reply, stop func(), ended
 func serveBeside(t *testing.T, web *http.Server, stopBus func(context.Context) error) (get func(path string) reply, stop func(), ended chan error) {
 	log, nothing := slog.New(slog.DiscardHandler), func() error { return nil }
 	var first sync.Once // as on a bus, the first deadline counts
-	owner := shutdown.New(shutdown.Parts{Check: nothing, AwaitPublished: func(context.Context) func() error { return nothing }, Close: nothing, DrainTimeout: 30 * time.Second, Log: log, Bus: shutdown.Bus{
+	check := func(context.Context) error { return nil }
+	owner := shutdown.New(shutdown.Parts{Check: check, AwaitPublished: func(context.Context) func() error { return nothing }, Close: nothing, DrainTimeout: 30 * time.Second, Log: log, Bus: shutdown.Bus{
 		Run:          func(ctx context.Context) error { <-ctx.Done(); return nil },
 		Shutdown:     func(ctx context.Context) (err error) { first.Do(func() { err = stopBus(ctx) }); return err },
 		LastRun:      func(context.Context) {},

@@ -128,6 +128,7 @@ func TestEachFeatureRunsWithTheRightsThatCheckDemands(t *testing.T) {
 		"begin_with": service + "subscriptions: {orders/g: {begin_with: new}}\n",
 		"rate_limit": service + "defaults: {rate_limit: 1000}\n",
 		"transports": service + "transports: {log: 'sql://main'}\ntopics: {orders: {transport: log}}\n",
+		"retired":    service + "retired: [orders/old]\n",
 		"saga":       service,
 		"schedules":  onlyRecords + "schedules: {report: {}}\n",
 	} {
@@ -172,6 +173,55 @@ func TestEachFeatureRunsWithTheRightsThatCheckDemands(t *testing.T) {
 			})
 		})
 	}
+}
+
+// Without a record of the retirement, a repair would repeat the events that another service has handled.
+func TestServiceThatCannotRecordARetirementDoesNotStart(t *testing.T) {
+	t.Parallel()
+	dialecttest.EachServer(t, func(t *testing.T, d dialecttest.Database) {
+		const service = "transport: memory\nservice: shop\ninbox: {}\n"
+		const retires = service + "retired: [orders/mail]\n"
+		owner := d.Migrated(t, dialect.SetInbox)
+		open := func(t *testing.T, user dialecttest.Database, text string, opts ...config.Option) *config.Stack {
+			c, _, _ := examineOn(t, user, text, append(opts, logTo(new(await.Buffer)))...)
+			s, err := config.Open(t.Context(), c)
+			noError(t, err)
+			t.Cleanup(func() { _ = s.Close() })
+			return s
+		}
+		start := func(s *config.Stack) error {
+			return s.RunWith(t.Context(), func(ctx context.Context) error {
+				select {
+				case <-s.Bus().Ready():
+				case <-ctx.Done():
+				}
+				return nil
+			})
+		}
+		t.Run("without the privileges", func(t *testing.T) {
+			user := printedRights(t, d, service, false)
+			noError(t, start(open(t, user, service)))
+			noError(t, start(open(t, user, retires, config.WithoutHandlers())))
+			_, _, checked := examineOn(t, user, retires)
+			for _, err := range []error{checked, start(open(t, user, retires))} {
+				configtest.WantAll(t, fmt.Sprint(err), "GRANT SELECT, INSERT ON ", ".seambus_audit TO ", ".seambus_retentions TO ", ".seambus_rates TO ")
+			}
+		})
+		t.Run("with the privileges that check requires", func(t *testing.T) {
+			user := printedRights(t, d, retires, false)
+			s := open(t, user, service)
+			bus.Handle(s.Bus(), configtest.Orders(), "mail", func(context.Context, configtest.Placed) error { return nil })
+			noError(t, start(s))
+			_, err := owner.ExecContext(t.Context(), "DELETE FROM seambus_rates WHERE grp <> ''") // the old process has expired
+			noError(t, err)
+			runUntilCleanup(t, open(t, user, retires))
+			await.That(t, "the retirement is recorded", func() bool {
+				var n int
+				noError(t, owner.QueryRowContext(t.Context(), "SELECT count(*) FROM seambus_audit WHERE action = 'retire'").Scan(&n))
+				return n > 0
+			})
+		})
+	})
 }
 
 func sagaWithDeadline(topic *event.Topic, ended *atomic.Bool) saga.Saga[struct{}] {

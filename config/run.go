@@ -8,6 +8,9 @@ import (
 	"strings"
 
 	"github.com/seambus/seambus/config/internal/file"
+	"github.com/seambus/seambus/internal/db/dbpool"
+	"github.com/seambus/seambus/internal/db/dbschema"
+	"github.com/seambus/seambus/internal/db/dialect"
 	"github.com/seambus/seambus/internal/flow/outboxlink"
 	"github.com/seambus/seambus/internal/flow/shutdown"
 	"github.com/seambus/seambus/internal/private"
@@ -18,7 +21,8 @@ import (
 // It returns an [Error] immediately if the config file and the program disagree: the file
 // configures a subscription that is not registered, retires one that is, omits the inbox setting
 // although a handler has no inbox, or misspells a declared topic under topics. For a process that
-// runs only part of the file, see [WithoutHandlers] and [WithoutWatchers].
+// runs only part of the file, see [WithoutHandlers] and [WithoutWatchers]. It also returns an
+// [Error] if the database user lacks the privileges to record the file's retired subscriptions.
 func (s *Stack) Run(ctx context.Context) error {
 	return s.RunWith(ctx, nil)
 }
@@ -49,12 +53,41 @@ func (s *Stack) newOwner() *shutdown.Owner {
 	})
 }
 
-func (s *Stack) checkStart() error {
+func (s *Stack) checkStart(ctx context.Context) error {
 	if err := s.checkRegistered(); err != nil {
+		return err
+	}
+	if err := s.checkRetirementRights(ctx); err != nil {
 		return err
 	}
 	s.warnOfSmallPools()
 	return nil
+}
+
+// checkRetirementRights returns an error if the database user may not record retired subscriptions. A repair
+// would then repeat the events that another service handles in the meantime. The record is written only
+// after the rollout, so a failure at that time would stop all replicas.
+func (s *Stack) checkRetirementRights(ctx context.Context) error {
+	c := s.config
+	if len(c.Retired) == 0 || s.inbox == nil || c.in().role.noHandlers { // a process without handlers may use a writer's login
+		return nil
+	}
+	db := s.inbox.DB()
+	d, err := dialect.For(db)
+	if err != nil || !d.Shared() {
+		return err
+	}
+	ctx, cancel := context.WithTimeout(ctx, dbpool.Patience)
+	defer cancel()
+	schema := dbschema.Of(d)
+	// The bus waits out the other errors, such as a failover.
+	missing, _ := schema.Grants(ctx, db, file.Flat(schema.Rights(ctx, db, dialect.SetInbox, dialect.DefaultPrefix, dbschema.Retires)))
+	if missing == nil {
+		return nil
+	}
+	const text = "cannot be recorded in the inbox because the database user lacks privileges, so a repair could repeat events"
+	remedy := store{database: c.database(c.Inbox.Database)}.grantRemedy(missing...)
+	return sorted(c.in().name, []Problem{c.problem(text, remedy, "retired")})
 }
 
 // checkRegistered reports the settings that belong to nothing in this program, retired subscriptions

@@ -77,6 +77,9 @@ func (c *Config) inboxUse() (use dbschema.Use) {
 	if len(c.Watch) > 0 {
 		use |= dbschema.BeginsWithNew
 	}
+	if len(c.Retired) > 0 {
+		use |= dbschema.Retires
+	}
 	return use
 }
 

@@ -24,6 +24,8 @@ const (
 	Recurring
 	// Routed is for a service that has named transports.
 	Routed
+	// Retires is for an inbox whose service lists retired subscriptions.
+	Retires
 	// Starts is for a process that has not read the versions of the tables yet.
 	Starts
 )
@@ -100,14 +102,14 @@ func (d Schema) featureNeeds(set string, use Use) []featureNeed {
 	case set == dialect.SetInbox:
 		const backfill = "old events of the broker may follow a backfill"
 		return []featureNeed{
-			{need{"seambus_audit", "topic", "ri"}, 0, "stale events and dead letters do not expire, and dead letters are not redriven automatically"},
-			{need{"seambus_retentions", "topic", "riu"}, BeginsWithNew, "bus.Watch and begin_with: new do not start, and other services do not see this inbox's retentions"},
+			{need{"seambus_audit", "topic", "ri"}, Retires, "stale events and dead letters do not expire, and dead letters are not redriven automatically"},
+			{need{"seambus_retentions", "topic", "riu"}, BeginsWithNew | Retires, "bus.Watch and begin_with: new do not start, and other services do not see this inbox's retentions"},
 			{need{"seambus_past_keys", "topic", "rd"}, 0, backfill},
 			{need{"seambus_backfills", "topic", "r"}, 0, backfill},
 			{need{"seambus_sagas", "state", "riud"}, 0, "the steps of sagas fail"},
 			{need{"seambus_routes", "topic", "riu"}, Routed, "groups wait if the service has named transports"},
 			{need{"seambus_handlers", "topic", "riu"}, 0, "a plain router refuses a topic with several handlers"},
-			{need{"seambus_rates", "grp", "riu"}, RateLimited, "a group with a rate limit does not start, status misses failing events and members, and a saga's deadlines may wait for an empty backlog"},
+			{need{"seambus_rates", "grp", "riu"}, RateLimited | Retires, "a group with a rate limit does not start, status misses failing events and members, and a saga's deadlines may wait for an empty backlog"},
 		}
 	case set == dialect.SetLog, set == dialect.SetRecurring, set == dialect.SetWatch:
 		return nil

@@ -69,7 +69,7 @@ type Bus struct {
 type Parts struct {
 	Bus Bus
 	// Check runs before the bus. After an error nothing starts.
-	Check func() error
+	Check func(ctx context.Context) error
 	// AwaitPublished waits until the events that this process has recorded are published, or until ctx
 	// ends. The owner calls result after the relays have stopped, because they publish until then.
 	AwaitPublished func(ctx context.Context) (result func() error)
@@ -122,7 +122,7 @@ func New(parts Parts) *Owner {
 // goroutine.
 func (o *Owner) Run(ctx context.Context, plan Plan) error {
 	defer o.stopServing()
-	if err := o.parts.Check(); err != nil {
+	if err := o.parts.Check(ctx); err != nil {
 		return errors.Join(err, o.Close())
 	}
 	stop, begin := context.WithCancelCause(ctx)

@@ -59,7 +59,7 @@ func start(ctx context.Context, t *testing.T, serve func(context.Context) error)
 	}
 	s.Owner = shutdown.New(shutdown.Parts{
 		Bus: bus, DrainTimeout: drainTimeout, Log: slog.New(slog.DiscardHandler),
-		Check: func() error { return nil },
+		Check: func(context.Context) error { return nil },
 		AwaitPublished: func(ctx context.Context) func() error {
 			if !s.unpublished.Load() {
 				return func() error { return nil }
