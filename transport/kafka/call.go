@@ -239,7 +239,8 @@ func (c *call) known(ctx context.Context) (*topicInfo, error) {
 	info, err := c.transport.topics.get(ctx, c.topic)
 	if err == nil {
 		info.published.Store(true)
-		if err = c.transport.checkPartitioner(ctx, c.topic, info); err != nil {
+		err = c.transport.checkPlacement(ctx, c.topic, info)
+		if info = c.transport.topics.known(c.topic); err != nil { // the check may have replaced it
 			info = nil
 		}
 	}

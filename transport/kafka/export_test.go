@@ -194,3 +194,6 @@ var (
 )
 
 type Transport = kafkaTransport
+
+// WatchTopics checks the topics now, as at each watch interval.
+func (t *kafkaTransport) WatchTopics(ctx context.Context) { t.watchTopics(ctx) }

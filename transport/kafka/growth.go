@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -15,7 +16,8 @@ import (
 
 // growth is the state of a publisher whose topic has got more partitions. Most keys then move, and their
 // new events could overtake earlier ones. So the publisher refuses records with a key until the affected
-// groups have finished the earlier ones. Kafka does not keep the former number, so a new process cannot do this.
+// groups have finished the earlier ones. Kafka does not keep the former number, so a new process
+// derives it from the records; see resumeGrowth.
 type growth struct {
 	checks int
 	ends   kadm.ListedOffsets // of the records that the groups must finish
@@ -30,12 +32,12 @@ const othersStopAfter = 2
 // use them once the groups have finished.
 func (t *kafkaTransport) awaitGroups(ctx context.Context, name string, info *topicInfo, n int) {
 	g := &info.growth
-	grew := fmt.Sprintf("the topic grew from %d to %d partitions", info.partitions, n)
-	wait := func(why error) {
-		g.err = topicUnavailable(fmt.Errorf("%s, so events with a key wait until the groups have finished the earlier ones: %w", grew, why))
-	}
+	grew := describeGrowth(info.partitions, n)
+	wait := func(why error) { g.err = keysWait(grew, why) }
 	if g.checks++; g.checks <= othersStopAfter {
-		wait(errors.New("no action is needed"))
+		if g.err == nil {
+			wait(errors.New("no action is needed"))
+		}
 		return
 	}
 	if g.ends == nil {
@@ -52,7 +54,7 @@ func (t *kafkaTransport) awaitGroups(ctx context.Context, name string, info *top
 		wait(err)
 		return
 	case len(groups.behind) > 0:
-		wait(fmt.Errorf("waiting for %s: let each group catch up, or delete it; a restart of this process also ends the wait", nameGroups(groups.behind)))
+		wait(waitingFor(groups.behind))
 		return
 	case len(groups.inactive) > 0:
 		t.board.Disordered(t.cfg.ownTopic(name), "", fmt.Errorf("%s without waiting for %s, which had no members and no commits from Seambus; "+
@@ -61,6 +63,59 @@ func (t *kafkaTransport) awaitGroups(ctx context.Context, name string, info *top
 		t.board.Disordered(t.cfg.ownTopic(name), "", fmt.Errorf("%s, and this publisher sees none of its groups, so events with the same key may be handled out of order; see seambus deadletter list --stale", grew))
 	}
 	info.partitions, info.growth = n, growth{}
+}
+
+// resumeGrowth starts the wait in a process that did not publish the topic while it grew. sample is the
+// result of latestKeys.
+//
+// It waits only if a group has yet to read a record whose key moves. The former number alone is no reason:
+// the groups may have caught up long ago, and a process that publishes once cannot wait at all.
+func (t *kafkaTransport) resumeGrowth(ctx context.Context, name string, sample map[string]keyPosition) error {
+	n, place := t.topics.known(name).partitions, t.cfg.place()
+	former := n
+	for former > 0 && !fits(sample, place, former) {
+		former--
+	}
+	if former == 0 || former == n || len(sample) < leastKeys {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
+	defer cancel()
+	maps.Copy(sample, t.latestKeys(ctx, name, n)) // a group may be behind in a single partition
+	moved := make(map[int32]kadm.ListedOffset)
+	for number := range int32(former) {
+		moved[number] = kadm.ListedOffset{} // a commit in any partition identifies a Seambus group
+	}
+	for key, at := range sample {
+		if int(at.partition) == place([]byte(key), former) && int(at.partition) != place([]byte(key), n) {
+			moved[at.partition] = kadm.ListedOffset{Offset: max(moved[at.partition].Offset, at.offset+1)}
+		}
+	}
+	groups, err := t.progressOfGroups(ctx, name, t.topics.known(name), kadm.ListedOffsets{name: moved})
+	if err != nil {
+		return keysWait(describeGrowth(former, n), err)
+	}
+	if len(groups.behind) > 0 {
+		t.topics.replacing.Lock()
+		defer t.topics.replacing.Unlock()
+		info := *t.topics.known(name)
+		info.partitions, info.growth = former, growth{err: keysWait(describeGrowth(former, n), waitingFor(groups.behind))}
+		t.topics.infos.Store(name, &info)
+	}
+	return nil
+}
+
+func describeGrowth(from, to int) string {
+	return fmt.Sprintf("the topic grew from %d to %d partitions", from, to)
+}
+
+func keysWait(grew string, why error) error {
+	return topicUnavailable(fmt.Errorf("%s, so events with a key wait until the groups have finished the earlier ones: %w", grew, why))
+}
+
+func waitingFor(groups []string) error {
+	return fmt.Errorf("waiting for %s: let each group catch up, or, if it will never run again, delete its offsets with kafka-consumer-groups.sh; "+
+		"see docs/operations/update.md#add-partitions", nameGroups(groups))
 }
 
 func nameGroups(names []string) string {

@@ -63,15 +63,16 @@ func (p partitioner) ForTopic(name string) kgo.TopicPartitioner {
 	}).ForTopic(name)
 }
 
-// partitionerCheck caches which client has placed the keys of one topic.
+// partitionerCheck caches what the records of one topic show about the placement of its keys.
 type partitionerCheck struct {
 	turn    chan struct{} // a token guards the other fields
 	sampled bool
+	resumed bool   // whether resumeGrowth has run
 	client  string // empty if the default partitioner may be used
 }
 
 const (
-	// These limit what checkPartitioner reads.
+	// These limit what checkPlacement reads.
 	sampledPartitions = 8
 	sampledRecords    = 50 // of each partition
 	sampleTimeout     = 3 * time.Second
@@ -81,11 +82,14 @@ const (
 
 var errOtherPartitioner = errors.New("the default partitioner would move its keys to other partitions, and break their ordering")
 
-// checkPartitioner returns an error if the partitioner setting is missing, and the topic's records show
-// that its default is wrong. It reads them once. It never chooses a partitioner itself, because
-// replicas could sample different records and disagree.
-func (t *kafkaTransport) checkPartitioner(ctx context.Context, name string, info *topicInfo) error {
-	if t.cfg.Partitioner != "" || info.partitions < 2 || !info.allows(rightRead) {
+// checkPlacement keeps a new publisher from moving the keys of a topic's latest records. It returns an
+// error if the partitioner setting is missing, and the records show that its default is wrong. It never
+// chooses a partitioner itself, because replicas could sample different records and disagree.
+//
+// It looks for added partitions at the first Publish call. A sample from startup is too old for that,
+// because a relay may take over much later.
+func (t *kafkaTransport) checkPlacement(ctx context.Context, name string, info *topicInfo) error {
+	if !info.allows(rightRead) {
 		return nil
 	}
 	c := info.partitioner
@@ -95,12 +99,24 @@ func (t *kafkaTransport) checkPartitioner(ctx context.Context, name string, info
 	case <-ctx.Done():
 		return ctx.Err()
 	}
-	if !c.sampled {
-		keys := t.latestKeys(ctx, name)
+	if resume := info.published.Load() && !c.resumed; resume || !c.sampled {
+		var keys map[string]keyPosition
+		if info.partitions > 1 {
+			keys = t.latestKeys(ctx, name, sampledPartitions)
+		}
 		if err := ctx.Err(); err != nil {
 			return err
 		}
-		c.sampled, c.client = true, placedBy(keys, info.partitions)
+		if !c.sampled && t.cfg.Partitioner == "" {
+			c.client = placedBy(keys, info.partitions)
+		}
+		c.sampled = true
+		if resume {
+			if err := t.resumeGrowth(ctx, name, keys); err != nil {
+				return err
+			}
+			c.resumed = true
+		}
 	}
 	// An outbox that has published beside librdkafka has used the default, so a refusal would only stop
 	// it. That does not hold for sarama, which the outbox may have used itself through watermill-kafka.
@@ -120,15 +136,9 @@ func (t *kafkaTransport) checkPartitioner(ctx context.Context, name string, info
 
 // placedBy returns the only partitioner that fits all keys. It returns "" if that is the default, or if
 // none or several fit.
-func placedBy(keys map[string]int32, partitions int) string {
+func placedBy(keys map[string]keyPosition, partitions int) string {
 	fitting := slices.DeleteFunc([]string{likeJava, likeSarama, likeLibrdkafka}, func(client string) bool {
-		place := (&Settings{Partitioner: client}).place()
-		for key, number := range keys {
-			if place([]byte(key), partitions) != int(number) {
-				return true
-			}
-		}
-		return false
+		return !fits(keys, (&Settings{Partitioner: client}).place(), partitions)
 	})
 	if len(keys) < leastKeys || len(fitting) != 1 || fitting[0] == likeJava {
 		return ""
@@ -136,7 +146,17 @@ func placedBy(keys map[string]int32, partitions int) string {
 	return fitting[0]
 }
 
-// checkPartitioners runs checkPartitioner before anything is published. It skips the topics that it
+// fits reports whether each key is where place puts it among this number of partitions.
+func fits(keys map[string]keyPosition, place kgo.PartitionerHasher, partitions int) bool {
+	for key, at := range keys {
+		if place([]byte(key), partitions) != int(at.partition) {
+			return false
+		}
+	}
+	return true
+}
+
+// checkPartitioners runs checkPlacement before anything is published. It skips the topics that it
 // cannot check, because Publish checks them again.
 func (t *kafkaTransport) checkPartitioners(ctx context.Context, topics []string) error {
 	if t.cfg.Partitioner != "" {
@@ -146,7 +166,7 @@ func (t *kafkaTransport) checkPartitioners(ctx context.Context, topics []string)
 		name := t.cfg.names().Topic(topic)
 		info, err := t.topics.get(ctx, name)
 		if err == nil {
-			err = t.checkPartitioner(ctx, name, info)
+			err = t.checkPlacement(ctx, name, info)
 		}
 		if errors.Is(err, errOtherPartitioner) {
 			return err
@@ -155,9 +175,15 @@ func (t *kafkaTransport) checkPartitioners(ctx context.Context, topics []string)
 	})...)
 }
 
-// latestKeys returns the partition of some recent keys. After an error it returns those that it has read,
-// because a publisher need not be able to read.
-func (t *kafkaTransport) latestKeys(ctx context.Context, name string) map[string]int32 {
+// keyPosition identifies the last record of a key.
+type keyPosition struct {
+	partition int32
+	offset    int64
+}
+
+// latestKeys returns the last record of some recent keys, from at most this number of partitions. After an
+// error it returns those that it has read, because a publisher need not be able to read.
+func (t *kafkaTransport) latestKeys(ctx context.Context, name string, partitions int) map[string]keyPosition {
 	ctx, cancel := context.WithTimeout(ctx, sampleTimeout)
 	defer cancel()
 	admin := kadm.NewClient(t.client)
@@ -168,17 +194,17 @@ func (t *kafkaTransport) latestKeys(ctx context.Context, name string) map[string
 	ends, _ := listed(admin.ListEndOffsets(ctx, name))
 	from, to := make(map[int32]kgo.Offset), make(map[int32]int64)
 	for number, end := range ends[name] {
-		if first := max(starts[name][number].Offset, end.Offset-sampledRecords); first < end.Offset && len(to) < sampledPartitions {
+		if first := max(starts[name][number].Offset, end.Offset-sampledRecords); first < end.Offset && len(to) < partitions {
 			from[number], to[number] = kgo.NewOffset().At(first), end.Offset
 		}
 	}
 	if len(to) == 0 {
 		return nil
 	}
-	keys := make(map[string]int32)
+	keys := make(map[string]keyPosition)
 	_ = t.peekRanges(ctx, name, from, to, func(rec *kgo.Record) {
 		if len(rec.Key) > 0 {
-			keys[string(rec.Key)] = rec.Partition
+			keys[string(rec.Key)] = keyPosition{rec.Partition, rec.Offset}
 		}
 	})
 	return keys

@@ -46,6 +46,8 @@ type topics struct {
 	cfg    *config
 	client *kgo.Client
 	infos  sync.Map // maps names of existing topics to *topicInfo
+
+	replacing sync.Mutex // held from reading a value of infos until its replacement is stored
 }
 
 // topicInfo describes a topic that exists or has existed. A stored value is replaced, not changed.

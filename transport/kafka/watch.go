@@ -75,10 +75,12 @@ func (t *kafkaTransport) refresh(ctx context.Context, names []string) {
 		if topic.Topic == nil || !slices.Contains(names, *topic.Topic) {
 			continue
 		}
+		t.topics.replacing.Lock()
 		old := t.topics.known(*topic.Topic)
 		if now := t.updated(ctx, old, topic); now != nil {
 			t.replace(*topic.Topic, old, now)
 		}
+		t.topics.replacing.Unlock()
 	}
 }
 
