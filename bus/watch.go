@@ -25,11 +25,11 @@ import (
 //	bus.Watch(b, Prices, func(ctx context.Context, e PriceChanged) { cache.Delete(e.SKU) }, bus.OnMissed(clearCache))
 //
 // A topic's watchers are called sequentially, in order per key. If E is an interface, fn receives
-// all events that implement it. There are no transactions, retries or dead letters, and a panic is
-// only reported. fn may also receive duplicates, stale events, and events from before startup. A
-// process skips events that were published more than ten minutes before it started, and calls the
-// [OnMissed] function instead. This requires a transport that reports the publish time
-// ([transport.Delivery.Published]).
+// all events that implement it. There are no transactions, retries or dead letters, so if fn
+// panics, the event counts as missed. fn may also receive duplicates, stale events, and events from
+// before startup. A process skips events that were published more than ten minutes before it
+// started, and calls the [OnMissed] function instead. This requires a transport that reports the
+// publish time ([transport.Delivery.Published]).
 //
 // A slow watcher delays only its own topic's watchers in its own process. If it has not returned
 // after 35 seconds, this is reported in the log, [Bus.Health] and `seambus status`. A process
@@ -74,6 +74,7 @@ func Watch[E event.Event](b *Bus, topic *event.Topic, fn func(context.Context, E
 //
 //   - the process is more than ten minutes behind, or skips an old event;
 //   - an event cannot be decoded or decrypted, or has an unknown type;
+//   - a watcher panics (further panics within a minute share one call at the end of that minute);
 //   - the database fails over, PostgreSQL restarts, or a restore removes copies that the process
 //     has read;
 //   - the transport reports a loss; or

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -113,6 +114,57 @@ func TestBacklogFromBeforeTheStartIsNoGapInHealth(t *testing.T) {
 		await.Virtual(5 * time.Second)
 		if problems := b.Health(t.Context()); len(problems) > 0 {
 			t.Errorf("Health returned %v, want no problem", problems)
+		}
+		r.mustStop(t)
+	})
+}
+
+func TestWatcherThatKeepsPanickingCausesOneReloadPerMinute(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		f := newFlow(t)
+		b := newBus(t, f.tr, bus.WithInbox(f.in), bus.WithSource("shop"))
+		var reloads atomic.Int64
+		bus.Watch(b, f.topic, func(context.Context, placed) { panic("broken") }, bus.OnMissed(func(context.Context) { reloads.Add(1) }))
+		r := start(t, b)
+		wantAfter := func(wait time.Duration, want int64) {
+			t.Helper()
+			if await.Virtual(wait); reloads.Load() != want {
+				t.Errorf("OnMissed was called %d times, want %d", reloads.Load(), want)
+			}
+		}
+		for round := range int64(2) {
+			for n := range uint64(11) {
+				r.send(t, f, placedEvent(1, 11*uint64(round)+n+1))
+				wantAfter(5*time.Second, 2*round+1)
+			}
+			wantAfter(4*time.Second, 2*round+1)
+			wantAfter(3*time.Second, 2*round+2) // for the later panics, although no further event arrives
+			wantAfter(3*time.Minute, 2*round+2)
+		}
+		r.mustStop(t)
+	})
+}
+
+func TestPanicOfAWatcherStaysInHealthWithoutOnMissed(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		f := newFlow(t)
+		b := newBus(t, f.tr, bus.WithInbox(f.in), bus.WithSource("shop"))
+		bus.Watch(b, f.topic, func(_ context.Context, e placed) {
+			if e.N == 1 {
+				panic("broken")
+			}
+		})
+		r := start(t, b)
+		r.send(t, f, placedEvent(1, 1), placedEvent(1, 2))
+		await.Virtual(9 * time.Minute)
+		if problems := b.Health(t.Context()); len(problems) != 1 || problems[0].Blocks || !strings.Contains(problems[0].Err.Error(), "a watcher panicked") {
+			t.Errorf("Health returned %v, want the panic without blocking", problems)
+		}
+		await.Virtual(2 * time.Minute)
+		if problems := b.Health(t.Context()); len(problems) > 0 {
+			t.Errorf("Health returned %v after eleven minutes", problems)
 		}
 		r.mustStop(t)
 	})

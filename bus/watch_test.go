@@ -255,12 +255,12 @@ func TestWatcherContinuesAfterAPanicAndIsToldOfWhatItCannotRead(t *testing.T) {
 		r.send(t, f, placedEvent(1, 4))
 		await.Virtual(time.Minute)
 		r.mustStop(t)
-		r.want(t, "1.1 missed 1.2 missed 1.3 missed 1.4")
+		r.want(t, "1.1 missed missed 1.2 missed 1.3 missed 1.4")
 
 		clone := start(t, r.Clone())
 		await.Virtual(time.Second)
 		clone.mustStop(t)
-		r.want(t, "1.1 missed 1.2 missed 1.3 missed 1.4 missed")
+		r.want(t, "1.1 missed missed 1.2 missed 1.3 missed 1.4 missed")
 	})
 }
 

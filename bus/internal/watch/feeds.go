@@ -86,6 +86,9 @@ type Feed struct {
 	// Only the reader's goroutine uses these.
 	position watchstore.Position
 	gap      string // the cause of a gap that is not reported yet
+	// panicked is true if a watcher's panic is not reported as a gap yet. That report waits until panicDue.
+	panicked bool
+	panicDue time.Time
 	// outageSince is zero unless the latest try to decode an event has returned event.Unavailable.
 	outageSince time.Time
 	// failed has the type of the latest event that has not reached all its watchers, or is nil.

@@ -34,7 +34,12 @@ const (
 	gapCopies  = "copies expired or were lost in the database or on the broker"
 	gapOld     = "events published over ten minutes before the process started were skipped"
 	gapDecoder = "an event could not be decoded"
+	gapPanic   = "a watcher panicked"
 )
+
+// panicPause is the shortest time between two reports of [gapPanic]. Without it, a watcher that panics on
+// every event would make its process reload all state for each of them.
+const panicPause = time.Minute
 
 // read calls the watchers with each copy until ctx ends. It holds no connection meanwhile, and one page
 // in memory.
@@ -67,7 +72,7 @@ func (f *Feed) read(ctx context.Context) {
 		}
 		f.reportGap(ctx)
 		f.deliverAll(ctx, page.Copies)
-		if !page.More && f.gap == "" {
+		if !page.More && f.dueGap() == "" {
 			f.done.Store(f.position.Number)
 			polls = f.rest(ctx, f.pause(changes))
 		}
@@ -89,9 +94,14 @@ func (f *Feed) deliverAll(ctx context.Context, copies []watchstore.Copy) {
 
 // rest waits until the reader is woken, and returns true if the pause has passed first.
 func (f *Feed) rest(ctx context.Context, pause time.Duration) bool {
+	var panicDue <-chan time.Time
+	if f.panicked {
+		panicDue = time.After(time.Until(f.panicDue))
+	}
 	select {
 	case <-time.After(pause):
 		return true
+	case <-panicDue:
 	case <-f.wake:
 	case <-ctx.Done():
 	}
@@ -126,14 +136,26 @@ func (f *Feed) pause(changes *quiet.Watch) time.Duration {
 	}
 }
 
+// dueGap returns the cause of a gap that must be reported now, or "".
+func (f *Feed) dueGap() string {
+	if f.panicked && !time.Now().Before(f.panicDue) {
+		return gapPanic
+	}
+	return f.gap
+}
+
 // reportGap calls the OnMissed functions if the watchers may have missed events. If there is none, or one
 // panics, the program's state may be stale, so health and status report the gap.
 func (f *Feed) reportGap(ctx context.Context) {
-	cause := f.gap
+	cause := f.dueGap()
 	if cause == "" {
 		return
 	}
 	f.gap = ""
+	if cause == gapPanic {
+		f.panicked = false
+		defer func() { f.panicDue = time.Now().Add(panicPause) }() // a reload may take longer than the pause
+	}
 	f.log.WarnContext(ctx, "watchers may have missed events", "cause", cause)
 	if len(f.Missed) == 0 && cause != gapOld { // a new process has no state from before its start
 		f.Monitor.WatchersMissed(cause)
@@ -169,8 +191,8 @@ func (f *Feed) note(env *event.Envelope, err error) {
 	}
 }
 
-// deliver gives an event to its watchers. An event that this process cannot decode is a missed one.
-// deliver returns false if the event must be tried again.
+// deliver gives an event to its watchers. An event counts as missed if it cannot be decoded, or if a watcher
+// panics. deliver returns false if the event must be tried again.
 func (f *Feed) deliver(ctx context.Context, c watchstore.Copy) (done bool) {
 	msg := &message.Message{UUID: c.UUID, Metadata: c.Metadata, Payload: c.Payload}
 	msg.SetContext(transport.WithDelivery(ctx, &transport.Delivery{Topic: f.Name(), Group: f.Group, Key: c.Key, Partition: -1, Deliveries: 1, Published: c.Published}))
@@ -204,7 +226,7 @@ func (f *Feed) deliver(ctx context.Context, c watchstore.Copy) (done bool) {
 			continue
 		}
 		if err := recovered(func() error { w.Call(msg.Context(), e); return nil }); err != nil {
-			panicked = errors.New(describe(err, env))
+			f.panicked, panicked = true, errors.New(describe(err, env))
 			f.log.ErrorContext(msg.Context(), "watcher panicked", "event_id", env.ID, "type", env.Type, "error", panicked, "stack", stackOf(err))
 		}
 	}

@@ -36,10 +36,11 @@ import (
 
 // The places at which a program's code runs.
 const (
-	inHandler    = "handler"
-	inFirstStep  = "first step"
-	inSecondStep = "second step"
-	inWatcher    = "watcher"
+	inHandler     = "handler"
+	inFirstStep   = "first step"
+	inSecondStep  = "second step"
+	inWatcher     = "watcher"
+	inBareWatcher = "watcher without OnMissed"
 )
 
 var (
@@ -117,6 +118,7 @@ func table() []tableRow {
 		{name: "times out", places: inTransaction, does: takes(time.Hour), one: notFine, all: notFine},
 		{name: "panics", places: inAnyHandler, does: panics, one: oneFails, all: allFail},
 		{name: "panics", places: []string{inWatcher}, does: panics, one: fine, all: oneFails},
+		{name: "panics", places: []string{inBareWatcher}, does: panics, one: "warning, -, degraded, GroupFailing:warning", all: slowedDown},
 		{name: "returns an error", places: inAnyHandler, does: returns(errColumn), one: oneFails, all: allFail},
 		{name: "returns Unavailable", places: inAnyHandler, does: returns(wrapped(bus.Unavailable(errColumn))), one: oneFails, all: allFail},
 		{name: "returns Permanent", places: inAnyHandler, does: returns(wrapped(bus.Permanent(errColumn))), after: 6 * time.Second, one: oneDead, all: allDead},
@@ -228,6 +230,8 @@ func register(b *bus.Bus, topic *event.Topic, place string, fn func(context.Cont
 	case inHandler:
 		bus.Handle(b, topic, "mail", fn)
 	case inWatcher:
+		bus.Watch(b, topic, func(ctx context.Context, e placed) { _ = fn(ctx, e) }, bus.OnMissed(func(context.Context) {}))
+	case inBareWatcher:
 		bus.Watch(b, topic, func(ctx context.Context, e placed) { _ = fn(ctx, e) })
 	default:
 		bus.Subscribe(b, topic, "mail", bus.Call(

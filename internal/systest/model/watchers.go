@@ -31,6 +31,7 @@ type Watcher struct {
 type Sight struct {
 	At                       Time
 	Process, Topic, Name, ID string
+	Panics                   bool
 }
 
 // Miss is a call that tells a process that it may have missed events.
@@ -109,14 +110,28 @@ func (c *checker) watchers() {
 		}
 	}
 	events := c.watched()
-	for _, m := range c.Watching.Misses {
-		if !c.mayMiss(events, m.Topic, m.At) {
+	for i, m := range c.Watching.Misses {
+		if !c.mayMiss(events, m.Topic, m.At) && !c.followsPanic(i) {
 			c.reportf(NoHarm, "watcher told without a cause", "%s of %s at %s", m.Process, m.Topic, seconds(m.At))
 		}
 	}
 	for _, w := range c.Watching.Watchers {
 		c.watchedInOrder(events, w)
 	}
+}
+
+// followsPanic reports whether a watcher has panicked between a miss and the previous one of its process and
+// topic.
+func (c *checker) followsPanic(miss int) bool {
+	m, previous := c.Watching.Misses[miss], Time(0)
+	for _, o := range c.Watching.Misses[:miss] {
+		if o.Process == m.Process && o.Topic == m.Topic {
+			previous = o.At
+		}
+	}
+	return slices.ContainsFunc(c.Watching.Sights, func(s Sight) bool {
+		return s.Panics && s.Process == m.Process && s.Topic == m.Topic && previous < s.At && s.At < m.At
+	})
 }
 
 // mayMiss reports whether a process may have missed an event of a topic by some time. A crash, a lost lease

@@ -26,6 +26,7 @@ func TestEachRuleOfWatchersCanBeBroken(t *testing.T) {
 	}
 	ended := func(h *History) { h.End.Running = []string{"q"} }
 	keyMissing := func(h *History) { h.Watching.KeyMissing = 1 }
+	panics := func(h *History) { h.Watching.Sights[0].Panics = true }
 	copiesUnknown := func(h *History) { h.Watching.Copies = nil }
 	crash := func(h *History) { h.Disturbances = []Disturbance{{At: 35}} }
 	erasedUncopied := func(h *History) {
@@ -61,6 +62,10 @@ func TestEachRuleOfWatchersCanBeBroken(t *testing.T) {
 		"missed event comes late":  {"", all(watches(5, "b", "a"), keyMissing, told("p", "t", 51))},
 		"rolled back":              {"watcher got an event that was not published", watches(5, "a", "b", "c")},
 		"told without a cause":     {causeless, all(watches(5, "a", "b"), told("p", "t", 60))},
+		"told after a panic":       {"", all(watches(5, "a", "b"), panics, told("p", "t", 60))},
+		"told twice of a panic":    {causeless, all(watches(5, "a", "b"), panics, told("p", "t", 60), told("p", "t", 61))},
+		"told before the panic":    {causeless, all(watches(5, "a", "b"), panics, told("p", "t", 49))},
+		"told of another's panic":  {causeless, all(watches(5, "a", "b"), panics, told("q", "t", 60))},
 		"told after a crash":       {causeless, all(watches(5, "a", "b"), crash, told("p", "t", 60))},
 		"told before the cause":    {causeless, all(watches(5, "a", "b"), erasedUncopied, told("p", "t", 34))},
 		"told of an unreadable":    {"", all(watches(5, "b"), call("a", 0, Unreadable), told("p", "t", 60))},

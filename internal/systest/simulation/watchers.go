@@ -127,13 +127,13 @@ func (p *Plan) repairs() bool {
 }
 
 func (p *process) see(ctx context.Context, topic string, b body, delay time.Duration) {
-	fact := model.Sight{At: p.world.now(), Process: p.name, Topic: topic, Name: b.Name, ID: b.ID}
+	fact := model.Sight{At: p.world.now(), Process: p.name, Topic: topic, Name: b.Name, ID: b.ID, Panics: b.Script.Failure == "panic"}
 	p.world.note(func(h *model.History) { h.Watching.Sights = append(h.Watching.Sights, fact) })
 	select {
 	case <-ctx.Done():
 	case <-time.After(b.Script.Work + delay):
 	}
-	if b.Script.Failure == "panic" {
+	if fact.Panics {
 		panic(errScripted)
 	}
 }
