@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"iter"
 	"slices"
 	"strings"
 	"sync"
@@ -242,4 +243,22 @@ func TestUnreadableEventsWithOneIDKeepTheirOwnDeadLetters(t *testing.T) {
 
 	defer run().stop()
 	awaitRows(t, f, 2, 0)
+}
+
+func TestPastEventIsDeadLetteredIfAHandledOneHasItsID(t *testing.T) {
+	t.Parallel()
+	onEachDatabase(t, func(t *testing.T, f *flow, _ dialect.Name) {
+		b := newBus(t, f.tr, bus.WithInbox(f.in))
+		bus.Handle(b, snapshotRows, "g", func(context.Context, snapshotRow) error { return nil })
+		r := start(t, b)
+		for i, key := range []string{"a", "b"} {
+			history := inbox.HistoryOf(snapshotRows, "", func(context.Context, string) iter.Seq2[event.Event, error] {
+				return func(yield func(event.Event, error) bool) { yield(snapshotRow{Key: key}, nil) }
+			})
+			_, err := f.in.Backfill(t.Context(), inbox.Backfill{Group: "g", Topic: "rows", History: history, OutOfOrder: true})
+			must(t, err)
+			awaitRows(t, f, 1, i)
+		}
+		must(t, r.stop())
+	})
 }

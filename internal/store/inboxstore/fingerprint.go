@@ -4,10 +4,13 @@ import (
 	"context"
 	"database/sql"
 	"errors"
+	"fmt"
 	"slices"
 
 	"github.com/ThreeDotsLabs/watermill/message"
 
+	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/internal/db/dialect"
 	"github.com/seambus/seambus/internal/events/metadata"
 )
 
@@ -62,6 +65,26 @@ func (s *ParkedEvents) matchParked(ctx context.Context, tx *sql.Tx, e Event, f F
 		msg.Metadata, err = decodeMetadata(headers)
 	}
 	return matchOf(f.DiffersFrom(keyOfLane(lane), Checksum(msg)), err)
+}
+
+// refuseTakenID returns an error if the row with this sequence contains another event than the past event p.
+// It compares the keys in the messages, because a decoder may have chosen the row's lane, and has not seen p.
+func (s *ParkedEvents) refuseTakenID(ctx context.Context, q dialect.Querier, p *Parked, sequence int64) error {
+	var headers string
+	msg := new(message.Message)
+	err := s.Row(ctx, q, `SELECT metadata, payload FROM seambus_parked WHERE seq = $1`+s.latest(), sequence).Scan(&headers, (*[]byte)(&msg.Payload))
+	if err == nil {
+		msg.Metadata, err = decodeMetadata(headers)
+	}
+	if err != nil {
+		return err
+	}
+	past := Fingerprint{Key: p.Key, Checksum: Checksum(p.Message)}
+	if env, err := event.FromMessage(msg); err == nil && past.DiffersFrom(env.PartitionKey, Checksum(msg)) {
+		return fmt.Errorf("two different events have the ID %q, one with key %q and one with key %q: "+
+			"give the second one its own ID or remove it from the history, and rerun the backfill", p.ID, env.PartitionKey, p.Key)
+	}
+	return nil
 }
 
 func matchOf(differs bool, err error) (Match, error) {
