@@ -67,9 +67,30 @@ func TestRecreatedDevelopmentBrokerNeedsForceOnce(t *testing.T) {
 	}
 }
 
+// The copy has the same tables as a service whose prefix was changed, so a prefix is not part of a broker's identity.
+func TestCopyOfADatabaseRunsWithItsOwnPrefix(t *testing.T) {
+	t.Parallel()
+	cluster := fakeKafka(t, kfake.ClusterID("shared"))
+	shop := newShop(t, cluster+"&prefix=prod-")
+	shop.serve("soup", "", "kitchen")
+	shop.transport = cluster + "&prefix=preview-"
+	shop.serve("pasta", "", "kitchen")
+	shop.want("kitchen", "soup", "pasta")
+}
+
+func TestTopicMovesToAnotherPrefix(t *testing.T) {
+	t.Parallel()
+	cluster := fakeKafka(t, kfake.ClusterID("shared"))
+	moveTopic(t, cluster+"&prefix=old-", cluster+"&prefix=next-")
+}
+
 func TestTopicMovesBetweenTwoKafkaClusters(t *testing.T) {
 	t.Parallel()
-	old, next := fakeKafka(t, kfake.ClusterID("old")), fakeKafka(t, kfake.ClusterID("next"))
+	moveTopic(t, fakeKafka(t, kfake.ClusterID("old")), fakeKafka(t, kfake.ClusterID("next")))
+}
+
+func moveTopic(t *testing.T, old, next string) {
+	t.Helper()
 	shop := newShop(t, old)
 	shop.serve("soup", "", "kitchen")
 	shop.leaveWaiting("pasta")
