@@ -1,12 +1,15 @@
 package broker
 
 // DirectSender is a transport that sends a topic either directly to the queue of its only group, or through
-// a fan-out. After a switch to the fan-out, that group receives nothing until its queue is subscribed. The
-// transport has no storage, so the relay remembers the queue for it.
+// a fan-out. After a switch to the fan-out, that group receives nothing until its queue is subscribed.
+// After a rollback, the other groups receive nothing. The transport has no storage, so the relay remembers
+// the queues for it.
 type DirectSender interface {
-	// DirectQueue identifies the queue to which messages of topic were sent. It returns "" for a fan-out.
+	// DirectQueue identifies the queues to which messages of topic were sent. It returns "" for a fan-out
+	// to only one queue.
 	DirectQueue(topic string) string
-	// AwaitQueue makes Publish refuse a fanned-out topic while the queue exists and is not subscribed.
+	// AwaitQueue makes Publish refuse a topic while a switch to or from the fan-out would bypass
+	// one of these queues.
 	AwaitQueue(topic, queue string)
 }
 

@@ -3,6 +3,7 @@ package sqs
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/seambus/seambus/internal/broker"
@@ -43,28 +44,63 @@ func (t *Transport) directQueue(ctx context.Context, tg topicGroup) (*queue, err
 
 var _ broker.DirectSender = (*Transport)(nil)
 
-// DirectQueue identifies the queue to which the transport has sent a topic without SNS, or returns "".
-// The relay stores the result for [Transport.AwaitQueue]; programs need neither method.
+// behindSNS begins a list of the queues that are subscribed to an SNS topic. No prefix contains a colon.
+const behindSNS = "sns: "
+
+// DirectQueue identifies the queue to which the transport has sent a topic without SNS, or the queues
+// behind its SNS topic if there are several. Otherwise it returns "". The relay stores the result for
+// [Transport.AwaitQueue]; programs need neither method.
 func (t *Transport) DirectQueue(topic string) string {
 	if t.cfg.fansOut(topic) {
-		return ""
+		if queues := t.lastCheck(topic).queues; len(queues) > 1 {
+			return behindSNS + strings.Join(queues, " ")
+		}
+		return "" // with one group, a rollback to direct sending loses nothing
 	}
+	if arn := t.directARN(topic); arn != "" {
+		return t.cfg.Prefix + " " + arn
+	}
+	return ""
+}
+
+// directARN returns the ARN of the queue of a topic without SNS, or "" if it has not been looked up.
+func (t *Transport) directARN(topic string) string {
 	group, _ := t.cfg.groupOf(topic) // without a group there is no queue
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if q := t.queues[topicGroup{topic, group}]; q != nil {
-		return t.cfg.Prefix + " " + q.arn
+		return q.arn
 	}
 	return ""
 }
 
 // AwaitQueue makes Publish refuse a topic that goes through SNS until a queue from [Transport.DirectQueue]
-// is subscribed or deleted. It ignores a queue of another prefix, which a copy of another environment's
-// database may contain.
+// is subscribed or deleted. If the result lists several queues, Publish refuses to send directly to one
+// of them. It ignores the queues of another prefix, which a copy of another environment's database may
+// contain.
 func (t *Transport) AwaitQueue(topic, queue string) {
 	if arn, ok := strings.CutPrefix(queue, t.cfg.Prefix+" "); ok {
 		t.awaited.Store(topic, arn)
+	} else if arns, ok := strings.CutPrefix(queue, behindSNS); ok && !t.cfg.fansOut(topic) {
+		t.fannedOut.Store(topic, strings.Fields(arns))
 	}
+}
+
+// requireSoleQueue returns an error if a topic is sent directly to one of several queues that used to
+// receive it through SNS.
+func (t *Transport) requireSoleQueue(topic string) error {
+	stored, ok := t.fannedOut.Load(topic)
+	if !ok {
+		return nil
+	}
+	queues, _ := stored.([]string)
+	own := slices.Index(queues, t.directARN(topic))
+	if own < 0 {
+		return nil
+	}
+	return fmt.Errorf("%w: the outbox has published this topic through SNS to %d queues, so queue %s would miss the events that are sent "+
+		"directly to %s: set fanout: sns again; if only one group still needs the topic, deploy with `topics: {%s: {transport: sqs, force: true}}` "+
+		"until an event has been published", transport.ErrTopicUnavailable, len(queues), nameInARN(queues[(own+1)%len(queues)]), nameInARN(queues[own]), topic)
 }
 
 func (c *config) notSwitchedError(topic, queueARN string) error {

@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
 	"testing"
@@ -29,6 +30,7 @@ type environment struct {
 	t     *testing.T
 	dir   string
 	topic *event.Topic
+	lines string // are added to the config files of later deployments
 
 	mu      sync.Mutex
 	handled map[string][]string // orders by group
@@ -53,7 +55,7 @@ func (e *environment) start(service, settings string, groups ...string) (*deploy
 	} else {
 		text += "inbox: {migrate: true}\nsubscriptions: {orders/" + strings.Join(groups, ": {}, orders/") + ": {}}\n"
 	}
-	cfg, err := config.Parse("seambus.yaml", []byte(text),
+	cfg, err := config.Parse("seambus.yaml", []byte(text+e.lines),
 		config.WithEnvironment(nil), config.WithDrivers(driver(e.Broker)), config.WithLogger(slog.New(slog.DiscardHandler)))
 	if err != nil {
 		e.t.Fatal(err)
@@ -231,6 +233,141 @@ func TestCompletedSwitchToSNSIsForgotten(t *testing.T) {
 		e.deploy("mail", viaSNS, "mail")
 		e.record(e.deploy("shop", viaSNS), "3")
 		e.want("billing:[1 2] mail:[3]")
+	})
+}
+
+// fanOut returns an environment in which the shop has published order 1 through SNS to these groups.
+func fanOut(t *testing.T, groups ...string) *environment {
+	t.Helper()
+	e := newEnvironment(t)
+	for _, group := range groups {
+		e.deploy(group, viaSNS, group)
+	}
+	shop := e.deploy("shop", viaSNS)
+	e.record(shop, "1")
+	shop.stop()
+	return e
+}
+
+func TestRollbackToDirectSendingWaitsIfOtherGroupsWouldMissEvents(t *testing.T) {
+	t.Parallel()
+	const force = "topics: {orders: {transport: sqs, force: true}}"
+	for name, c := range map[string]struct{ settings, lines, after, want string }{
+		"SNS again":                     {viaSNS, "", viaSNS, "billing:[1 2 3] mail:[1 2 3]"},
+		"force, which is needed once":   {toBilling, force, toBilling, "billing:[1 2 3] mail:[1]"},
+		"force, and then SNS once more": {toBilling, force, viaSNS, "billing:[1 2 3] mail:[1 3]"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			synctest.Test(t, func(t *testing.T) {
+				e := fanOut(t, "billing", "mail")
+				for i := range 2 { // a restart does not end the wait
+					shop := e.deploy("shop", toBilling)
+					if i == 0 {
+						e.record(shop, "2")
+					}
+					e.want("billing:[1] mail:[1]")
+					if health := fmt.Sprint(shop.Bus().Health(t.Context())); !strings.Contains(health, "orders_mail.fifo") || !strings.Contains(health, force) {
+						t.Errorf("the producer's health is %s", health)
+					}
+					shop.stop()
+				}
+				e.lines = c.lines
+				shop := e.deploy("shop", c.settings)
+				await.Virtual(time.Minute)
+				shop.stop()
+				e.lines = ""
+				e.record(e.deploy("shop", c.after), "3")
+				e.want(c.want)
+			})
+		})
+	}
+}
+
+func TestDirectSendingAfterSNSDoesNotWaitIfNoGroupMissesEvents(t *testing.T) {
+	t.Parallel()
+	t.Run("the only group", func(t *testing.T) {
+		t.Parallel()
+		synctest.Test(t, func(t *testing.T) {
+			e := fanOut(t, "billing")
+			e.record(e.deploy("shop", toBilling), "2")
+			e.want("billing:[1 2]")
+		})
+	})
+	t.Run("the other group was retired", func(t *testing.T) {
+		t.Parallel()
+		synctest.Test(t, func(t *testing.T) {
+			e := fanOut(t, "billing", "mail")
+			unsubscribeAll(e.Broker)
+			e.deploy("billing", viaSNS, "billing")
+			shop := e.deploy("shop", viaSNS)
+			e.record(shop, "2")
+			shop.stop()
+			e.record(e.deploy("shop", toBilling), "3")
+			e.want("billing:[1 2 3] mail:[1]")
+		})
+	})
+	t.Run("a preview environment copies the database", func(t *testing.T) {
+		t.Parallel()
+		synctest.Test(t, func(t *testing.T) {
+			const preview = "prefix: pr7-, sole_group: preview"
+			e := fanOut(t, "billing", "mail")
+			e.deploy("preview", preview, "preview")
+			e.record(e.deploy("shop", preview), "2")
+			e.want("billing:[1] mail:[1] preview:[2]")
+		})
+	})
+}
+
+// The existing group has switched first, so the new replicas publish while old ones still run or restart.
+func TestDirectAndSNSReplicasPublishSideBySide(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		e := newEnvironment(t)
+		e.deploy("billing", viaSNS, "billing")
+		var orders []string
+		publish := func(shop *deployment) {
+			await.Virtual(time.Minute) // the relays share the leases
+			for range 20 {
+				orders = append(orders, strconv.Itoa(100+len(orders)))
+				e.record(shop, orders[len(orders)-1])
+			}
+			await.Virtual(30 * time.Second)
+			e.mu.Lock()
+			defer e.mu.Unlock()
+			if got := e.handled["billing"]; len(got) != len(orders) {
+				t.Fatalf("billing has handled %v, want %v", got, orders)
+			}
+		}
+		old := e.deploy("shop", toBilling)
+		publish(old)
+		next := e.deploy("shop", viaSNS)
+		publish(next)
+		old.stop()
+		publish(next)
+		publish(e.deploy("shop", toBilling))
+		e.deploy("mail", viaSNS, "mail") // too early: it misses what the old replica sends
+		publish(next)
+	})
+}
+
+func TestFailedCheckOfSubscriptionsDoesNotAllowDirectSending(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		e := fanOut(t, "billing", "mail")
+		shop := e.deploy("shop", viaSNS)
+		e.record(shop, "2")
+		e.Inject(fakeaws.Faults{Call: func(op string) error {
+			if op == "ListSubscriptionsByTopic" {
+				return fakeaws.Error("AuthorizationError", "not allowed")
+			}
+			return nil
+		}})
+		await.Virtual(2 * time.Minute)
+		e.record(shop, "3")
+		shop.stop()
+		e.record(e.deploy("shop", toBilling), "4")
+		e.want("billing:[1 2 3] mail:[1 2 3]")
 	})
 }
 

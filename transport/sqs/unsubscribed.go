@@ -103,6 +103,8 @@ type checkResult struct {
 	// waiting is true if messages were refused because a subscription was missing.
 	waiting       bool
 	subscriptions int
+	// queues are the sorted endpoints of the subscriptions, from the latest check that could list them.
+	queues []string
 }
 
 func (t *Transport) lastCheck(topic string) checkResult {
@@ -152,7 +154,10 @@ func (t *Transport) requireSubscription(ctx context.Context, topic string) error
 	awaited, awaits := t.awaited.Load(topic)
 	queue, _ := awaited.(string)
 	found, err := t.receivers(asking, topic)
-	next := checkResult{at: time.Now(), waiting: true, subscriptions: len(found.endpoints)}
+	next := checkResult{at: time.Now(), waiting: true, subscriptions: len(found.endpoints), queues: last.queues}
+	if err == nil {
+		next.queues = slices.Sorted(slices.Values(found.endpoints))
+	}
 	switch {
 	case err != nil && !last.at.IsZero() && last.err == nil && !awaits: // a failed recheck must not stop a working producer
 		t.cfg.log.WarnContext(ctx, "subscriptions of the SNS topic could not be checked", "topic", topic, "error", err)

@@ -12,7 +12,7 @@ import (
 // A row for each topic would count as a plan for a change of broker.
 const directQueuesField = "queues"
 
-// DirectQueue returns the queue to which the relays last sent a topic directly, or "".
+// DirectQueue identifies the queues to which the relays last sent a topic, or returns "".
 func (s *Leases) DirectQueue(ctx context.Context, topic string) (string, error) {
 	_, queues, err := Routes{SQL: s.bounded, In: s.db}.directQueues(ctx)
 	return queues[topic], err

@@ -12,8 +12,8 @@ import (
 	"github.com/seambus/seambus/transport"
 )
 
-// directQueues remembers, for a [broker.DirectSender], the queue to which each topic was sent. It costs one
-// read per topic and run, and a write if the queue changes. A relay without privileges on the table of
+// directQueues remembers, for a [broker.DirectSender], the queues to which each topic was sent. It costs one
+// read per topic and run, and a write if the queues change. A relay without privileges on the table of
 // routes works without it.
 type directQueues struct {
 	stored sync.Map // the queue in the database, by topic
