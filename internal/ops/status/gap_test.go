@@ -15,7 +15,7 @@ import (
 func TestGapOfAWatcherIsReportedForTenMinutes(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		s := startService(t, dialecttest.SQLite(t), 1, inWatcher, time.Minute, func(context.Context, placed) error { return nil })
+		s := startService(t, dialecttest.SQLite(t), 1, inBareWatcher, time.Minute, func(context.Context, placed) error { return nil })
 		must(t, s.buses[0].Publish(t.Context(), s.topic, placed{Key: "a"}))
 		await.Virtual(time.Second)
 		_, err := s.inbox.DB().Exec(`UPDATE seambus_watch_ends SET position = position + 1`) // a copy that expired unread
