@@ -76,7 +76,9 @@ func (t *kafkaTransport) resumeGrowth(ctx context.Context, name string, sample m
 	for former > 0 && !fits(sample, place, former) {
 		former--
 	}
-	if former == 0 || former == n || len(sample) < leastKeys {
+	// An external producer may use another partitioner, with which a few keys match a lower number by chance.
+	external := slices.ContainsFunc(slices.Collect(maps.Values(sample)), func(at keyPosition) bool { return at.external })
+	if former == 0 || former == n || external && len(sample) < leastKeys {
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)

@@ -3,6 +3,7 @@ package kafka_test
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -11,6 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/internal/testkit/await"
 	"github.com/seambus/seambus/partition"
 	"github.com/seambus/seambus/transport"
@@ -194,7 +196,7 @@ func TestNewPublisherDoesNotWaitWithoutAnUnreadEventOfAMovedKey(t *testing.T) {
 	}
 }
 
-func TestTenKeysShowThatPartitionsWereAdded(t *testing.T) {
+func TestTenKeysOfOtherProducersShowThatPartitionsWereAdded(t *testing.T) {
 	t.Parallel()
 	c := newFake(t)
 	few, enough := c.backlog(t, 2, 9), c.backlog(t, 2, 10)
@@ -202,6 +204,22 @@ func TestTenKeysShowThatPartitionsWereAdded(t *testing.T) {
 	c.addPartition(t, enough)
 	wantPublished(t, c.publishAndExit(t, few, orders(1)...))
 	wantWaitFor(t, c.publishAndExit(t, enough, orders(1)...), `group "billing"`)
+}
+
+func TestOneKeyOfABusShowsThatPartitionsWereAdded(t *testing.T) {
+	t.Parallel()
+	c := newFake(t)
+	hot := orders(40)[slices.IndexFunc(orders(40), func(msg *message.Message) bool {
+		return partition.Of(transport.Key(msg), 2) != partition.Of(transport.Key(msg), 3)
+	})]
+	hot.Metadata[event.MetaSpecVersion] = "1.0"
+	grown, same := c.backlog(t, 2, 0), c.backlog(t, 3, 0)
+	for _, topic := range []string{grown, same} {
+		wantPublished(t, c.publishAndExit(t, topic, hot))
+	}
+	c.addPartition(t, grown)
+	wantWaitFor(t, c.publishAndExit(t, grown, hot), `group "billing"`)
+	wantPublished(t, c.publishAndExit(t, same, hot))
 }
 
 func TestPublisherLooksForAddedPartitionsOnlyOnce(t *testing.T) {

@@ -12,6 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/internal/flow/outboxhistory"
 	"github.com/seambus/seambus/internal/flow/together"
 	"github.com/seambus/seambus/partition"
@@ -99,24 +100,8 @@ func (t *kafkaTransport) checkPlacement(ctx context.Context, name string, info *
 	case <-ctx.Done():
 		return ctx.Err()
 	}
-	if resume := info.published.Load() && !c.resumed; resume || !c.sampled {
-		var keys map[string]keyPosition
-		if info.partitions > 1 {
-			keys = t.latestKeys(ctx, name, sampledPartitions)
-		}
-		if err := ctx.Err(); err != nil {
-			return err
-		}
-		if !c.sampled && t.cfg.Partitioner == "" {
-			c.client = placedBy(keys, info.partitions)
-		}
-		c.sampled = true
-		if resume {
-			if err := t.resumeGrowth(ctx, name, keys); err != nil {
-				return err
-			}
-			c.resumed = true
-		}
+	if err := t.samplePlacement(ctx, name, info); err != nil {
+		return err
 	}
 	// An outbox that has published beside librdkafka has used the default, so a refusal would only stop
 	// it. That does not hold for sarama, which the outbox may have used itself through watermill-kafka.
@@ -132,6 +117,32 @@ func (t *kafkaTransport) checkPlacement(ctx context.Context, name string, info *
 	}
 	return topicUnavailable(fmt.Errorf("the latest keys of topic %[1]q were placed by %[2]s: %[3]w: set partitioner: %[2]s, or partitioner: java to move the keys",
 		name, c.client, errOtherPartitioner))
+}
+
+// samplePlacement reads the topic's latest keys if a check still needs them. The caller holds the turn.
+func (t *kafkaTransport) samplePlacement(ctx context.Context, name string, info *topicInfo) error {
+	c := info.partitioner
+	resume := info.published.Load() && !c.resumed
+	if c.sampled && !resume {
+		return nil
+	}
+	var keys map[string]keyPosition
+	if info.partitions > 1 {
+		keys = t.latestKeys(ctx, name, sampledPartitions)
+	}
+	if err := ctx.Err(); err != nil {
+		return err
+	}
+	if !c.sampled && t.cfg.Partitioner == "" {
+		c.client = placedBy(keys, info.partitions)
+	}
+	c.sampled = true
+	if !resume {
+		return nil
+	}
+	err := t.resumeGrowth(ctx, name, keys)
+	c.resumed = err == nil
+	return err
 }
 
 // placedBy returns the only partitioner that fits all keys. It returns "" if that is the default, or if
@@ -179,6 +190,7 @@ func (t *kafkaTransport) checkPartitioners(ctx context.Context, topics []string)
 type keyPosition struct {
 	partition int32
 	offset    int64
+	external  bool // no bus has published the record
 }
 
 // latestKeys returns the last record of some recent keys, from at most this number of partitions. After an
@@ -204,8 +216,12 @@ func (t *kafkaTransport) latestKeys(ctx context.Context, name string, partitions
 	keys := make(map[string]keyPosition)
 	_ = t.peekRanges(ctx, name, from, to, func(rec *kgo.Record) {
 		if len(rec.Key) > 0 {
-			keys[string(rec.Key)] = keyPosition{rec.Partition, rec.Offset}
+			keys[string(rec.Key)] = keyPosition{rec.Partition, rec.Offset, !hasHeader(rec, uuidHeader) || !hasHeader(rec, event.MetaSpecVersion)}
 		}
 	})
 	return keys
+}
+
+func hasHeader(rec *kgo.Record, key string) bool {
+	return slices.ContainsFunc(rec.Headers, func(h kgo.RecordHeader) bool { return h.Key == key })
 }
