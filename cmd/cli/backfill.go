@@ -60,7 +60,7 @@ only one outbox, so if several producers record events with the same key, those 
 	flags.StringVar(&f.past.Group, "group", "", "group that receives the events; required")
 	flags.StringVar(&f.past.Topic, "topic", "", "topic name; required")
 	flags.StringVar(&f.since, "since", "", "only events recorded at or after this time: RFC 3339, or a duration such as 48h (default: all that the outbox retains)")
-	flags.Float64Var(&f.past.Rate, "rate", 0, "maximum events per second (default: no limit)")
+	flags.Float64Var(&f.past.Rate, "rate", 0, "maximum events per second (default: no limit); not with --again")
 	flags.BoolVar(&f.past.OutOfOrder, "out-of-order", false, "backfill even if the group has already handled newer events of the topic")
 	flags.BoolVar(&f.skip, "skip-deleted", false, "skip past events that the outbox deleted before they were read, instead of failing")
 	flags.BoolVar(&f.end, "end", false, "cancel an unfinished backfill: the group skips the remaining past events and continues with live ones")
