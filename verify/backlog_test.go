@@ -71,7 +71,7 @@ func TestRepairLeavesABacklogOfUnknownAgeToTheNextService(t *testing.T) {
 		store, err := inboxstore.Open(s.Context(), s.DB, d, sql.LevelDefault)
 		s.Must(err)
 		billing := inboxstore.Subscription{Group: "billing", Topic: "orders"}
-		reading, _, err := store.Subscriptions.Reading(s.Context(), billing)
+		reading, err := store.Subscriptions.Reading(s.Context(), billing)
 		s.Must(err)
 		s.Must(store.Subscriptions.Retire(s.Context(), billing, reading))
 

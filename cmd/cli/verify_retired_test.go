@@ -110,6 +110,21 @@ func TestRepairLeavesTheBacklogOfARetiredGroupToItsNextService(t *testing.T) {
 	})
 }
 
+func TestRetirementOfAGroupThatCouldNotStoreItsSettingsIsRecorded(t *testing.T) {
+	testlevel.Long(t)
+	withGroupInBilling(t, func(r *runbook) {
+		r.stop("billing")
+		r.exec("billing", `DELETE FROM seambus_retentions`) // as for a user without privileges on this table
+		await.Virtual(time.Minute)
+		r.runGroup("billing", false)
+		r.takeOver("mailer")
+		r.handle("mailer", "c1")
+		r.handOver("mailer", "billing")
+		r.run(repairBilling+shopAndBilling, exitUnknown, passItsFile, `"unknown": 1`, `"repaired": 0`)
+		r.run(repairBilling+withMailer, exitOK, `"status": "complete"`, `"applied": 3`)
+	})
+}
+
 func TestRepairAfterTwoMovesNeedsTheServiceInTheMiddle(t *testing.T) {
 	testlevel.Long(t)
 	withGroupInBilling(t, func(r *runbook) {

@@ -62,12 +62,12 @@ func (s *Sweeper) retire(ctx context.Context, subs []inboxstore.Subscription, re
 				return false, fmt.Errorf("read seambus_audit: %w", err)
 			}
 		}
-		reading, ran, err := store.Reading(ctx, sub)
+		reading, err := store.Reading(ctx, sub)
 		if err != nil {
 			return false, fmt.Errorf("read seambus_retentions: %w", err)
 		}
 		// A standalone router is not counted as a member, and would otherwise be retired again and again.
-		if last, found := recorded[sub]; !ran || retired[sub] || found && last == reading {
+		if last, found := recorded[sub]; retired[sub] || found && last == reading {
 			continue
 		}
 		if err := store.Retire(ctx, sub, reading); err != nil {

@@ -35,14 +35,14 @@ func (s *Subscriptions) Retired(ctx context.Context) (map[Subscription]bool, err
 	}, `SELECT grp, topic, action`+tenureEntries+` ORDER BY seq`)
 }
 
-// Reading returns how far a subscription has read, by the database's clock. ran is false if no bus has
-// run the subscription on this inbox.
-func (s *Subscriptions) Reading(ctx context.Context, sub Subscription) (_ consume.Reading, ran bool, _ error) {
+// Reading returns how far a subscription has read, by the database's clock. The result is zero if
+// the subscription has stored no settings.
+func (s *Subscriptions) Reading(ctx context.Context, sub Subscription) (consume.Reading, error) {
 	stored, _, err := s.types(ctx, sub)
 	if errors.Is(err, sql.ErrNoRows) {
-		return consume.Reading{}, false, nil
+		return consume.Reading{}, nil
 	}
-	return decodeTypes([]byte(stored)).Reading, stored != "", err
+	return decodeTypes([]byte(stored)).Reading, err
 }
 
 // Retire records that a subscription no longer runs on this inbox. r is the result of
@@ -90,7 +90,9 @@ func (in *Reader) readTenures(ctx context.Context) error {
 func (s *GroupReader) addTenureEntry(action, detail string, at time.Time) {
 	switch last := &s.Tenures[len(s.Tenures)-1]; {
 	case action == actionRetire && last.Retired.IsZero():
-		last.Retired = at
+		if last.Retired = at; last.Began.After(at) { // it first ran without the privileges to store its settings
+			last.Began = time.Time{}
+		}
 		if reached, err := time.Parse(time.RFC3339Nano, detail); err == nil {
 			last.Reached = s.tables.Time(reached.UnixMicro())
 		}
