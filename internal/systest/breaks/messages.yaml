@@ -43,8 +43,8 @@
 
 - promise: check demands the rights that bus.Watch needs on the retentions.
   file: internal/db/dbschema/needs.go
-  old: '"riu"}, BeginsWithNew,'
-  new: '"riu"}, 0,'
+  old: '"riu"}, BeginsWithNew | Retires,'
+  new: '"riu"}, Retires,'
   package: config
   test: TestEachFeatureRunsWithTheRightsThatCheckDemands/watch/postgres
   level: all

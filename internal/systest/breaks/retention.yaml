@@ -19,6 +19,20 @@
   package: verify
   test: TestGroupThatMayHaveMissedDeletedEventsIsUnknown
 
+- promise: A comparison is not complete while an event beyond the ID retention may be waiting.
+  file: verify/expired.go
+  old: row.Published.Before(r.Confirmed)
+  new: row.Published.Before(r.Reached)
+  package: verify
+  test: TestEventThatWaitsLongerThanTheIDRetentionIsNotComplete
+
+- promise: A retired period includes a backlog whose age the broker does not report.
+  file: internal/store/inboxstore/tenures.go
+  old: time.UnixMicro(r.Confirmed)
+  new: time.UnixMicro(r.Reached)
+  package: verify
+  test: TestRepairLeavesABacklogOfUnknownAgeToTheNextService
+
 - promise: A group that was down beyond both retentions handles the copy on the new broker.
   file: internal/swap/leftover.go
   old: 'return gapFrom == 0 ||'
