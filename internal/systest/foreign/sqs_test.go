@@ -56,7 +56,7 @@ func (s sqsScene) toConsumer(t *testing.T) {
 	own := map[string]string{"type": `App\Message\ItemPriced`, "a": "1", "b": "2", "tenant": "Müller & Söhne + 100%"}
 	ctx := t.Context()
 	for name, value := range own {
-		ctx = event.WithHeader(ctx, name, value)
+		ctx = event.WithHeader(ctx, name, value) //nolint:fatcontext // that is how headers are added
 	}
 	if err := b.Publish(ctx, prices, sent); err != nil {
 		t.Fatal(err)
