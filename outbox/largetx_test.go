@@ -47,11 +47,11 @@ func TestOnMySQLTheLastOfManyCallsIsStillCompared(t *testing.T) {
 	_, box, _ := withThing(t, dialecttest.MySQL(t))
 	record(t, box, note{Key: "a", ID: "used"})
 	err := box.InTx(t.Context(), func(tx *sql.Tx) error {
-		run(t, tx, `SAVEPOINT empty`)
+		run(t, tx, `SAVEPOINT unused`)
 		for range 1100 { // so many that calls share their callbacks
 			check(t, box.Record(t.Context(), tx, notes, note{Key: "a"}))
 		}
-		run(t, tx, `ROLLBACK TO empty`)
+		run(t, tx, `ROLLBACK TO unused`)
 		return box.Record(t.Context(), tx, notes, note{Key: "a", N: 1, ID: "used"})
 	})
 	if !errors.Is(err, outbox.ErrIDUsed) {

@@ -110,7 +110,7 @@ func TestOnMySQLEventsShareTheFateOfTheirTransaction(t *testing.T) {
 			tx := begin(t, db)
 			check(t, box.Record(t.Context(), tx, notes, note{Key: key}))
 			for _, text := range c.statements {
-				if !prepared {
+				if !prepared || text == `SAVEPOINT p` { // MySQL cannot prepare it
 					_, _ = tx.ExecContext(t.Context(), text)
 				} else if stmt, err := tx.PrepareContext(t.Context(), text); err == nil {
 					_, _ = stmt.ExecContext(t.Context())
