@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/seambus/seambus/internal/broker"
 	"github.com/seambus/seambus/internal/flow/subscribing"
@@ -44,20 +45,17 @@ func (t *Transport) directQueue(ctx context.Context, tg topicGroup) (*queue, err
 
 var _ broker.DirectSender = (*Transport)(nil)
 
-// behindSNS begins a list of the queues that are subscribed to an SNS topic. No prefix contains a colon.
+// behindSNS is followed by the ARNs of an SNS topic and of its subscribed queues. No prefix contains a colon.
 const behindSNS = "sns: "
 
-// DirectQueue identifies the queue to which the transport has sent a topic without SNS, or the queues
-// behind its SNS topic if there are several. Otherwise it returns "". The relay stores the result for
+// DirectQueue identifies the queue to which the transport has sent a topic without SNS, or its SNS topic
+// and the queues behind it. It returns "" if no queue needs the topic. The relay stores the result for
 // [Transport.AwaitQueue]; programs need neither method.
 func (t *Transport) DirectQueue(topic string) string {
-	if t.cfg.fansOut(topic) {
-		if queues := t.lastCheck(topic).queues; len(queues) > 1 {
-			return behindSNS + strings.Join(queues, " ")
-		}
-		return "" // with one group, a rollback to direct sending loses nothing
+	if t.cfg.needsSubscription(topic) {
+		return behindSNS + t.topics.knownARN(topic) + " " + strings.Join(t.lastCheck(topic).queues, " ")
 	}
-	if arn := t.directARN(topic); arn != "" {
+	if arn := t.directARN(topic); arn != "" && !t.cfg.fansOut(topic) {
 		return t.cfg.Prefix + " " + arn
 	}
 	return ""
@@ -75,32 +73,56 @@ func (t *Transport) directARN(topic string) string {
 }
 
 // AwaitQueue makes Publish refuse a topic that goes through SNS until a queue from [Transport.DirectQueue]
-// is subscribed or deleted. If the result lists several queues, Publish refuses to send directly to one
-// of them. It ignores the queues of another prefix, which a copy of another environment's database may
-// contain.
+// is subscribed or deleted. If the result names an SNS topic, Publish refuses to send directly to one of
+// its queues while it has others. It ignores the queues of another prefix, which a copy of another
+// environment's database may contain.
 func (t *Transport) AwaitQueue(topic, queue string) {
-	if arn, ok := strings.CutPrefix(queue, t.cfg.Prefix+" "); ok {
+	if arn, ok := strings.CutPrefix(queue, t.cfg.Prefix+" "); ok && t.cfg.checksSubscriptions(topic) {
 		t.awaited.Store(topic, arn)
 	} else if arns, ok := strings.CutPrefix(queue, behindSNS); ok && !t.cfg.fansOut(topic) {
-		t.fannedOut.Store(topic, strings.Fields(arns))
+		arn, queues, _ := strings.Cut(arns, " ")
+		t.checks.Store(topic, checkResult{queues: strings.Fields(queues)})
+		t.awaited.Store(topic, arn)
 	}
 }
 
-// requireSoleQueue returns an error if a topic is sent directly to one of several queues that used to
-// receive it through SNS.
-func (t *Transport) requireSoleQueue(topic string) error {
-	stored, ok := t.fannedOut.Load(topic)
-	if !ok {
-		return nil
+// requireSoleQueue returns an error if a topic is sent directly to one of several queues of the SNS topic
+// that it used to go through. The caller must have the lock of resolve.
+func (t *Transport) requireSoleQueue(ctx context.Context, topic string) error {
+	asking, cancel := context.WithTimeout(ctx, t.cfg.timeout)
+	defer cancel()
+	awaited, _ := t.awaited.Load(topic)
+	arn, _ := awaited.(string)
+	next := checkResult{queues: t.lastCheck(topic).queues}
+	// The rollback may have revoked the SNS permissions, or may be the response to an SNS outage. The
+	// last known queues then decide, so that a topic with only one group does not wait.
+	if t.cfg.TopicClient != nil {
+		switch queues, err := t.topics.endpoints(asking, arn); {
+		case err == nil, sqsapi.NotFound(err):
+			next.queues = queues
+		case ctx.Err() != nil:
+			return ctx.Err()
+		default:
+			t.cfg.log.WarnContext(ctx, "subscriptions of the SNS topic could not be checked", "topic", topic, "error", err)
+		}
 	}
-	queues, _ := stored.([]string)
-	own := slices.Index(queues, t.directARN(topic))
-	if own < 0 {
-		return nil
+	if own := t.directARN(topic); slices.Contains(next.queues, own) {
+		if i := slices.IndexFunc(next.queues, func(q string) bool { return q != own && !t.isDeleted(asking, q) }); i >= 0 {
+			next.err = bypassedError(topic, own, next.queues[i])
+		}
 	}
-	return fmt.Errorf("%w: the outbox has published this topic through SNS to %d queues, so queue %s would miss the events that are sent "+
-		"directly to %s: set fanout: sns again; if only one group still needs the topic, deploy with `topics: {%s: {transport: sqs, force: true}}` "+
-		"until an event has been published", transport.ErrTopicUnavailable, len(queues), nameInARN(queues[(own+1)%len(queues)]), nameInARN(queues[own]), topic)
+	next.at = time.Now()
+	t.checks.Store(topic, next)
+	if next.err == nil {
+		t.awaited.Delete(topic)
+	}
+	return next.err
+}
+
+func bypassedError(topic, ownARN, otherARN string) error {
+	return fmt.Errorf("%w: the outbox has published this topic through SNS, so the subscribed queue %s would miss the events that are sent "+
+		"directly to %s: set fanout: sns again; if only one group still needs the topic, delete the other queues, or deploy with "+
+		"`topics: {%s: {transport: sqs, force: true}}` until an event has been published", transport.ErrTopicUnavailable, nameInARN(otherARN), nameInARN(ownARN), topic)
 }
 
 func (c *config) notSwitchedError(topic, queueARN string) error {

@@ -10,6 +10,7 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -284,8 +285,71 @@ func TestRollbackToDirectSendingWaitsIfOtherGroupsWouldMissEvents(t *testing.T) 
 	}
 }
 
+// The relay has not seen the second group, because it has published nothing since that group subscribed.
+func TestRollbackToDirectSendingWaitsForAGroupThatIsNewerThanTheLastEvent(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		release func(e *environment, shop *deployment)
+		want    string
+	}{
+		"SNS again": {func(e *environment, shop *deployment) {
+			shop.stop()
+			e.deploy("shop", viaSNS)
+			e.deploy("mail", viaSNS, "mail")
+		}, "billing:[1 2] mail:[2]"},
+		"the group's queue is deleted": {func(e *environment, _ *deployment) { e.Delete("orders_mail.fifo") }, "billing:[1 2]"},
+		"the queues are unsubscribed":  {func(e *environment, _ *deployment) { unsubscribeAll(e.Broker) }, "billing:[1 2]"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			synctest.Test(t, func(t *testing.T) {
+				e := fanOut(t, "billing")
+				e.deploy("mail", viaSNS, "mail").stop()
+				shop := e.deploy("shop", toBilling)
+				e.record(shop, "2")
+				e.want("billing:[1]")
+				c.release(e, shop)
+				e.want(c.want)
+			})
+		})
+	}
+}
+
+// refuseListings makes each listing of an SNS topic's subscriptions fail with code, and counts them.
+func (e *environment) refuseListings(code string) *atomic.Int64 {
+	var calls atomic.Int64
+	e.Inject(fakeaws.Faults{Call: func(op string) error {
+		if op != "ListSubscriptionsByTopic" {
+			return nil
+		}
+		calls.Add(1)
+		return fakeaws.Error(code, "refused by the test")
+	}})
+	return &calls
+}
+
 func TestDirectSendingAfterSNSDoesNotWaitIfNoGroupMissesEvents(t *testing.T) {
 	t.Parallel()
+	for _, code := range []string{"AuthorizationError", "InternalError", "NotFound"} {
+		t.Run("the only group, and SNS answers "+code, func(t *testing.T) {
+			t.Parallel()
+			synctest.Test(t, func(t *testing.T) {
+				e := fanOut(t, "billing")
+				listings := e.refuseListings(code)
+				for _, order := range []string{"2", "3"} {
+					shop := e.deploy("shop", toBilling)
+					e.record(shop, order)
+					await.Virtual(2 * time.Minute)
+					e.record(shop, order+"b")
+					shop.stop()
+				}
+				e.want("billing:[1 2 2b 3 3b]")
+				if n := listings.Load(); n != 1 {
+					t.Errorf("the subscriptions were listed %d times, want once", n)
+				}
+			})
+		})
+	}
 	t.Run("the only group", func(t *testing.T) {
 		t.Parallel()
 		synctest.Test(t, func(t *testing.T) {
@@ -357,12 +421,7 @@ func TestFailedCheckOfSubscriptionsDoesNotAllowDirectSending(t *testing.T) {
 		e := fanOut(t, "billing", "mail")
 		shop := e.deploy("shop", viaSNS)
 		e.record(shop, "2")
-		e.Inject(fakeaws.Faults{Call: func(op string) error {
-			if op == "ListSubscriptionsByTopic" {
-				return fakeaws.Error("AuthorizationError", "not allowed")
-			}
-			return nil
-		}})
+		e.refuseListings("AuthorizationError")
 		await.Virtual(2 * time.Minute)
 		e.record(shop, "3")
 		shop.stop()

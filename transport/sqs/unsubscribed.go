@@ -45,15 +45,11 @@ func (t *Transport) receivers(ctx context.Context, topic string) (r receivers, _
 	if arn == "" {
 		return r, err
 	}
-	for s, err := range t.topics.subscriptions(ctx, arn) {
-		switch {
-		case sqsapi.NotFound(err):
-			return receivers{}, nil
-		case err != nil:
-			return receivers{}, err
-		case s.confirmed():
-			r.endpoints = append(r.endpoints, s.endpoint)
-		}
+	switch r.endpoints, err = t.topics.endpoints(ctx, arn); {
+	case sqsapi.NotFound(err):
+		return receivers{}, nil
+	case err != nil:
+		return receivers{}, err
 	}
 	if slices.ContainsFunc(r.endpoints, func(queue string) bool { return !t.isDeleted(ctx, queue) }) {
 		return r, nil
@@ -63,6 +59,20 @@ func (t *Transport) receivers(ctx context.Context, topic string) (r receivers, _
 		problem += fmt.Sprintf(" whose queue exists (%s was deleted, or sqs:GetQueueUrl is not allowed on it)", nameInARN(r.endpoints[0]))
 	}
 	return receivers{problem: problem}, nil
+}
+
+// endpoints returns the sorted endpoints of an SNS topic's confirmed subscriptions.
+func (t *snsTopics) endpoints(ctx context.Context, arn string) (endpoints []string, _ error) {
+	for s, err := range t.subscriptions(ctx, arn) {
+		if err != nil {
+			return nil, err
+		}
+		if s.confirmed() {
+			endpoints = append(endpoints, s.endpoint)
+		}
+	}
+	slices.Sort(endpoints)
+	return endpoints, nil
 }
 
 // isDeleted reports whether the queue with this ARN is known not to exist. A producer often has no
@@ -113,20 +123,20 @@ func (t *Transport) lastCheck(topic string) checkResult {
 	return last
 }
 
-// recentCheck returns the latest result of requireSubscription. current is false if it is time to ask again.
+// recentCheck returns the result of the latest check. current is false if it is time to ask again.
 func (t *Transport) recentCheck(topic string) (current bool, _ error) {
-	if !t.cfg.checksSubscriptions(topic) {
+	_, awaits := t.awaited.Load(topic)
+	if !awaits && !t.cfg.checksSubscriptions(topic) {
 		return true, nil
 	}
 	last := t.lastCheck(topic)
 	if last.err != nil && time.Since(last.at) < recheckAfterFailure {
 		return true, last.err
 	}
-	_, awaits := t.awaited.Load(topic)
 	return last.err == nil && !awaits && time.Since(last.at) < recheckAfterSuccess, nil
 }
 
-// recheckSubscriptions returns the latest result of requireSubscription, and renews it if it is too old.
+// recheckSubscriptions returns the result of the latest check, and renews it if it is too old.
 func (t *Transport) recheckSubscriptions(ctx context.Context, topic string) error {
 	if current, err := t.recentCheck(topic); current {
 		return err
@@ -139,7 +149,11 @@ func (t *Transport) recheckSubscriptions(ctx context.Context, topic string) erro
 	if current, err := t.recentCheck(topic); current {
 		return err
 	}
-	if err := t.requireSubscription(ctx, topic); err != nil {
+	check := t.requireSubscription
+	if !t.cfg.fansOut(topic) {
+		check = t.requireSoleQueue
+	}
+	if err := check(ctx, topic); err != nil {
 		return ended(ctx, err)
 	}
 	return nil
@@ -156,7 +170,7 @@ func (t *Transport) requireSubscription(ctx context.Context, topic string) error
 	found, err := t.receivers(asking, topic)
 	next := checkResult{at: time.Now(), waiting: true, subscriptions: len(found.endpoints), queues: last.queues}
 	if err == nil {
-		next.queues = slices.Sorted(slices.Values(found.endpoints))
+		next.queues = found.endpoints
 	}
 	switch {
 	case err != nil && !last.at.IsZero() && last.err == nil && !awaits: // a failed recheck must not stop a working producer
