@@ -168,12 +168,16 @@ func TestFrozenServerEndsHandlersAndTheGroupGoesOnAfterwards(t *testing.T) {
 	srv := newServer(t, "")
 	s := srv.settings()
 	s.Lease = 4 * time.Second
-	tr := open(t, s)
+	var log await.Buffer
+	tr := openWith(t, s, transport.Needs{Logger: slog.New(slog.NewTextHandler(&log, nil))})
 	b := subscribe(t, tr)
 	publish(t, tr, "a1", "a2")
 	msg := b.next("a1")
 	srv.process.Process.Signal(syscall.SIGSTOP)
 	await.That(t, "the end of the lease", func() bool { return errors.Is(context.Cause(msg.Context()), transport.ErrLeaseLost) })
+	if !strings.Contains(log.String(), `msg="lease lost, handlers interrupted"`) {
+		t.Errorf("the log does not explain why the handler was interrupted:\n%s", log.String())
+	}
 	msg.Ack()
 	ctx, cancel := context.WithTimeout(t.Context(), 100*time.Millisecond)
 	defer cancel()

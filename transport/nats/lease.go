@@ -221,7 +221,13 @@ func (l *lease) stop() {
 
 // revoke stops the lease and interrupts its handlers.
 func (l *lease) revoke() {
+	l.mu.Lock()
 	l.cancel()
+	handlers := l.handlers
+	l.mu.Unlock()
+	if handlers > 0 {
+		l.m.t.log.Warn("lease lost, handlers interrupted", "topic", l.m.sub.Topic, "group", l.m.sub.Group, "partition", l.partition, "handlers", handlers)
+	}
 	l.m.sub.Revoke(l.has)
 }
 

@@ -99,7 +99,12 @@ func (s *server) settings() *Settings {
 
 func open(t *testing.T, s *Settings) *natsTransport {
 	t.Helper()
-	tr, err := s.Open(t.Context(), transport.Needs{})
+	return openWith(t, s, transport.Needs{})
+}
+
+func openWith(t *testing.T, s *Settings, needs transport.Needs) *natsTransport {
+	t.Helper()
+	tr, err := s.Open(t.Context(), needs)
 	must(t, err)
 	t.Cleanup(func() { tr.Close() })
 	return tr.(*natsTransport)
