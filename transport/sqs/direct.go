@@ -93,12 +93,15 @@ func (t *Transport) requireSoleQueue(ctx context.Context, topic string) error {
 	defer cancel()
 	awaited, _ := t.awaited.Load(topic)
 	arn, _ := awaited.(string)
-	next := checkResult{queues: t.lastCheck(topic).queues}
+	own, next := t.directARN(topic), checkResult{queues: t.lastCheck(topic).queues}
 	// The rollback may have revoked the SNS permissions, or may be the response to an SNS outage. The
 	// last known queues then decide, so that a topic with only one group does not wait.
 	if t.cfg.TopicClient != nil {
 		switch queues, err := t.topics.endpoints(asking, arn); {
 		case err == nil, sqsapi.NotFound(err):
+			if slices.Contains(next.queues, own) { // the rollback may have unsubscribed it
+				queues = append(queues, own)
+			}
 			next.queues = queues
 		case ctx.Err() != nil:
 			return ctx.Err()
@@ -106,8 +109,8 @@ func (t *Transport) requireSoleQueue(ctx context.Context, topic string) error {
 			t.cfg.log.WarnContext(ctx, "subscriptions of the SNS topic could not be checked", "topic", topic, "error", err)
 		}
 	}
-	if own := t.directARN(topic); slices.Contains(next.queues, own) {
-		if i := slices.IndexFunc(next.queues, func(q string) bool { return q != own && !t.isDeleted(asking, q) }); i >= 0 {
+	if slices.Contains(next.queues, own) { // otherwise the SNS topic belongs to another environment
+		if i := slices.IndexFunc(next.queues, func(q string) bool { return q != own && !t.isDeleted(ctx, q) }); i >= 0 {
 			next.err = bypassedError(topic, own, next.queues[i])
 		}
 	}

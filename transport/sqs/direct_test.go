@@ -315,6 +315,37 @@ func TestRollbackToDirectSendingWaitsForAGroupThatIsNewerThanTheLastEvent(t *tes
 	}
 }
 
+func TestRollbackToDirectSendingWaitsAfterItsOwnQueueWasUnsubscribed(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		e := fanOut(t, "billing", "mail")
+		unsubscribeAll(e.Broker)
+		e.deploy("mail", viaSNS, "mail")
+		e.record(e.deploy("shop", toBilling), "2")
+		await.Virtual(2 * time.Minute) // several checks
+		e.want("billing:[1] mail:[1]")
+	})
+}
+
+func TestDeletedQueueEndsTheWaitWhileSNSHangs(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		e := fanOut(t, "billing", "mail")
+		e.Inject(fakeaws.Faults{Call: func(op string) error {
+			if op != "ListSubscriptionsByTopic" {
+				return nil
+			}
+			await.Work(11 * time.Second) // longer than the timeout of a call
+			return context.DeadlineExceeded
+		}})
+		e.record(e.deploy("shop", toBilling), "2")
+		e.want("billing:[1] mail:[1]")
+		e.Delete("orders_mail.fifo")
+		await.Virtual(time.Minute)
+		e.want("billing:[1 2] mail:[1]")
+	})
+}
+
 // refuseListings makes each listing of an SNS topic's subscriptions fail with code, and counts them.
 func (e *environment) refuseListings(code string) *atomic.Int64 {
 	var calls atomic.Int64
