@@ -161,12 +161,18 @@ func (m manifests) container(t *testing.T, pod core.PodSpec, declared core.Conta
 		}
 	}
 	for _, mount := range declared.VolumeMounts {
-		isConfig := func(v core.Volume) bool { return v.Name == mount.Name && v.ConfigMap.Name == m.config.Name }
-		if !slices.ContainsFunc(pod.Volumes, isConfig) {
-			t.Fatalf("%s mounts %s, which is not the ConfigMap %s", c.name, mount.Name, m.config.Name)
+		at := slices.IndexFunc(pod.Volumes, func(v core.Volume) bool { return v.Name == mount.Name })
+		if at < 0 {
+			t.Fatalf("%s mounts %s, which its pod does not declare", c.name, mount.Name)
 		}
-		for name, content := range m.config.Data {
-			c.files[path.Join(mount.MountPath, name)] = content
+		switch volume := pod.Volumes[at]; {
+		case volume.EmptyDir != nil && mount.MountPath == "/tmp": // the image's own /tmp is empty, and writable here
+		case volume.ConfigMap != nil && volume.ConfigMap.Name == m.config.Name:
+			for name, content := range m.config.Data {
+				c.files[path.Join(mount.MountPath, name)] = content
+			}
+		default:
+			t.Fatalf("%s mounts %s, which is neither the ConfigMap %s nor an empty /tmp", c.name, mount.Name, m.config.Name)
 		}
 	}
 	return c
