@@ -88,8 +88,10 @@ func fillUp(t *testing.T, dir string, d dialecttest.Database, again func()) {
 	}
 	await.That(t, "the relay fails too", func() bool { return j.has("WARN", "trying again") })
 	check(t, os.Remove(ballast))
-	again()
-	await.That(t, "events are recorded again", func() bool { return tryRecord(box, keyed("after", 5)...) == nil })
+	await.Success(t, "events are recorded again", func() error {
+		again() // a server that is still crashing looks as if it were running
+		return tryRecord(box, keyed("after", 5)...)
+	})
 	await.That(t, "every event is marked", func() bool {
 		var open int
 		return db.QueryRow("SELECT count(*) FROM seambus_outbox WHERE state <> 3").Scan(&open) == nil && open == 0
