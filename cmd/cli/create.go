@@ -25,8 +25,9 @@ const repairNote = "warn   topic %s was in use before, so %s may have lost event
 	"services before later events are handled ahead of the lost ones: see docs/operations/restore.md#the-broker-has-lost-its-data\n"
 
 const switchNote = "warn   topic %s: the existing queue of %s was not receiving it from SNS. This is expected during a switch to SNS, while the " +
-	"producers' outboxes retain the events. If the queue was subscribed before, or a producer has used SNS without that wait, run " +
-	"`seambus verify --repair` with the config files of all services: see docs/operations/groups.md#add-a-second-group-on-sqs\n"
+	"producers' outboxes retain the events (docs/operations/groups.md#add-a-second-group-on-sqs). If the queue was subscribed before, or a producer " +
+	"has used SNS without that wait, run `seambus verify --repair` with the config files of all services: see " +
+	"docs/operations/restore.md#the-broker-has-lost-its-data\n"
 
 const doubtNote = "warn   %s: cannot tell whether these resources are new; if they were deleted, run `seambus verify`: %s\n"
 
