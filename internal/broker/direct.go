@@ -5,8 +5,8 @@ package broker
 // After a rollback, the other groups receive nothing. The transport has no storage, so the relay remembers
 // the queues for it.
 type DirectSender interface {
-	// DirectQueue identifies the queues to which messages of topic were sent. It returns "" for a fan-out
-	// to only one queue.
+	// DirectQueue identifies the queue or the fan-out to which messages of topic were sent. It returns ""
+	// if no queue needs the topic.
 	DirectQueue(topic string) string
 	// AwaitQueue makes Publish refuse a topic while a switch to or from the fan-out would bypass
 	// one of these queues.
