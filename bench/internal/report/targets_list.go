@@ -73,6 +73,7 @@ func otherTargets() []target {
 		envelope = "each event has nine headers, and passes the lanes, the router and the check for duplicates"
 	)
 	letters := func(side string) figure { return figure{experiment: "letters", side: side, metric: frame.Max} }
+	request := figure{experiment: "request-reply", side: ours, metric: frame.P50} // the first case
 	return []target{
 		{text: "p99 latency of healthy keys beside a key with 1,500 slow events, ms", most: 5000,
 			figure: figure{experiment: "slow-key", side: "beside a slow key", metric: frame.P99}},
@@ -93,6 +94,8 @@ func otherTargets() []target {
 		{text: "Slowest step of a narrowed redrive in the console among 100,000 dead letters on PostgreSQL, ms", figure: letters(frame.Postgres), most: 1000},
 		{text: "The same on MariaDB", figure: letters(frame.MariaDB), most: 1000},
 		{text: "The same on SQLite", figure: letters("sqlite"), most: 1000},
+		{text: "Median latency of a request through Kafka with one caller, relative to Watermill's `requestreply`", figure: request.over("watermill")},
+		{text: "The same relative to Watermill with a shared subscription", figure: request.over("watermill, shared subscription")},
 		{text: "Round trips for an event on MariaDB", figure: figures["mariadb.trips"], most: 9},
 		{text: "Blocks that an idle relay reads beside an old snapshot, relative to none", figure: figures["snapshot.old/none"], most: 1.5},
 		{text: "Whole path through Kafka, 2 ms handler, `Send` and `Writes` relative to Watermill", figure: figures["kafka.writes/watermill"]},
