@@ -29,11 +29,11 @@ import (
 type silent struct {
 	transport.Transport
 
-	lagDelay time.Duration
+	lagDelay, lease time.Duration
 }
 
 func (s silent) Capabilities() transport.Capabilities {
-	return transport.Capabilities{LagDelay: s.lagDelay}
+	return transport.Capabilities{LagDelay: s.lagDelay, Lease: s.lease}
 }
 
 type counting struct {
