@@ -81,9 +81,36 @@ func TestBackfillSkipsCopiesOfAnEvent(t *testing.T) {
 	})
 }
 
-// A failed repair would block all keys of a running group.
-func TestRepairFinishesIfAnotherEventHasTheID(t *testing.T) {
-	onEach(t, func(t *testing.T, b *bundle) {
-		must(t, b.in.Repair(t.Context(), group, "orders", past(withData("x", "a", "1"), withData("x", "b", "2")), "ada", "missed"))
-	})
+// A repair that stopped at the conflict would block all keys of a running group.
+func TestRepairFinishesAndReportsAnEventWhoseIDIsTaken(t *testing.T) {
+	t.Parallel()
+	first := withData("x", "a", "1")
+	for name, c := range map[string]struct{ live, before []event.Envelope }{
+		"same batch":    {before: []event.Envelope{first}},
+		"earlier batch": {before: append([]event.Envelope{first}, numbered(100, 2)...)},
+		"live event":    {live: []event.Envelope{first}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			onEach(t, func(t *testing.T, b *bundle) {
+				err := b.in.Repair(t.Context(), group, "orders", func(ctx context.Context, _ string, add func(*message.Message, string) error) error {
+					for _, env := range c.live {
+						b.live(t, new(order), env)
+					}
+					return past(append(slices.Clone(c.before), withData("x", "b", "2"), withData("y", "c", "3"))...)(ctx, "", add)
+				}, "ada", "missed")
+				if err == nil || !strings.Contains(err.Error(), `ID "x"`) {
+					t.Errorf("the error is %v, want one with the ID", err)
+				}
+				if key := one[string](t, b.db, `SELECT partition_key FROM seambus_parked WHERE event_id = 'x'`); key != "a" {
+					t.Errorf("the event with key %q has replaced the first one", key)
+				}
+				if n, want := one[int](t, b.db, `SELECT count(*) FROM seambus_audit WHERE event_id <> ''`), len(c.before)+1; n != want {
+					t.Errorf("the audit log contains %d events, want %d", n, want)
+				}
+				if unfinished, err := b.in.UnfinishedBackfills(t.Context()); err != nil || len(unfinished) > 0 {
+					t.Errorf("live events still wait for %v; the error is %v", unfinished, err)
+				}
+			})
+		})
+	}
 }

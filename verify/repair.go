@@ -64,13 +64,18 @@ func Repair(ctx context.Context, services []Service, o Options, order Order) (*R
 	}
 	var failed error
 	r, err := compare(ctx, services, &o, &order, func(c *comparison) {
-		if err := c.repair(ctx, order); errors.Is(err, inboxstore.ErrNoReplay) {
+		err := c.repair(ctx, order)
+		if err != nil {
 			c.result.Repaired = 0
+		}
+		switch {
+		case errors.Is(err, inboxstore.ErrNoReplay):
 			failed = errors.Join(failed, fmt.Errorf("verify: %w; or send the missing events again with `seambus outbox replay`", err))
-		} else if err != nil {
-			c.result.Repaired = 0
+		case errors.Is(err, inboxstore.ErrIDTaken): // the repair has finished, so no live event waits
+			failed = errors.Join(failed, fmt.Errorf("verify: %w", err))
+		case err != nil:
 			failed = errors.Join(failed, fmt.Errorf("verify: %w; live events of group %q may wait until you repeat the repair", err, c.Group))
-		} else if !order.DryRun && c.result.Refused == 0 {
+		case !order.DryRun && c.result.Refused == 0:
 			// The group has these events now, so it does not matter whether the broker has them too.
 			c.result.Doubts = slices.DeleteFunc(c.result.Doubts, func(d string) bool { return d == notShown })
 		}

@@ -297,3 +297,23 @@ func TestAnEventUnderADerivedIDIsFoundThere(t *testing.T) {
 		wantTrace(s, "a1", fate.Applied)
 	})
 }
+
+func TestRepairReportsTheSecondOfTwoMissingEventsWithOneID(t *testing.T) {
+	t.Parallel()
+	dialecttest.Each(t, func(t *testing.T, d dialecttest.Database) {
+		s := verifytest.NewScene(t, d, onSQL)
+		s.Start()
+		s.Publish("a1!")
+		addTwin(s, d, `partition_key = 'b', payload = $1`, []byte(`{"ID":"b1"}`))
+		s.Stop()
+		_, err := verify.Repair(s.Context(), s.Services, s.Options, verifytest.Signed)
+		if !errors.Is(err, inboxstore.ErrIDTaken) || strings.Contains(err.Error(), "may wait") {
+			t.Fatalf("the error is %v, want the conflict of a finished repair", err)
+		}
+		s.Start()
+		s.Applied("a1")
+		s.Repair(verifytest.Signed, "missing Applied=1 Missing=1 Repaired=1 Reused=1 a1")
+		applyStale(s)
+		s.Applied("a1 b1")
+	})
+}

@@ -164,9 +164,23 @@ func (s *Backfills) MaxBatch() int {
 
 // ParkPast parks past events, which have the numbers from b.Next on. If an event has also arrived
 // live and is parked, it moves to this place. An event that was parked before the backfill stays.
-func (s *Backfills) ParkPast(ctx context.Context, tx *sql.Tx, b *Backfill, events []*Parked) error {
+//
+// If another parked event has the ID of one, ParkPast calls onTaken with [ErrIDTaken]. It continues
+// without that event if onTaken returns nil.
+func (s *Backfills) ParkPast(ctx context.Context, tx *sql.Tx, b *Backfill, events []*Parked, onTaken func(*Parked, error) error) error {
 	for i, p := range events {
-		p.Sequence = b.Next + int64(i)
+		p.Sequence, p.past = b.Next+int64(i), true
+	}
+	appendOne := func(p *Parked) (err error) {
+		if p.StaleVersion != "" { // a repair out of order
+			err = s.parked.appendStale(ctx, tx, p)
+		} else {
+			err = s.parked.Append(ctx, tx, p)
+		}
+		if errors.Is(err, ErrIDTaken) {
+			return onTaken(p, err)
+		}
+		return err
 	}
 	lanes := each(events, (*Parked).In)
 	// With this condition, PostgreSQL locks a row without writing a new version of it.
@@ -176,17 +190,17 @@ func (s *Backfills) ParkPast(ctx context.Context, tx *sql.Tx, b *Backfill, event
 	events, parked, err := s.notDiscarded(ctx, tx, b, events)
 	var fresh []*Parked
 	for i := 0; i < len(events) && err == nil; i++ {
-		switch p := events[i]; {
-		case p.StaleVersion != "": // a repair out of order
-			err = s.parked.appendStale(ctx, tx, p)
-		case parked[p.ID]:
-			err = s.parked.Append(ctx, tx, p)
-		default:
+		if p := events[i]; p.StaleVersion != "" || parked[p.ID] {
+			err = appendOne(p)
+		} else {
 			fresh = append(fresh, p)
 		}
 	}
 	if err == nil && len(fresh) > 0 {
-		err = s.parked.appendNew(ctx, tx, fresh)
+		var all bool
+		if all, err = s.parked.insertNew(ctx, tx, fresh); err == nil && !all {
+			err = forEach(fresh, appendOne)
+		}
 	}
 	if err == nil && len(fresh) == len(lanes) { // a new event that is ready changes nothing for a lane in replay
 		lanes, err = s.lanes.onlyHeld(ctx, tx, lanes)

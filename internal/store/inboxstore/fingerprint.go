@@ -67,7 +67,10 @@ func (s *ParkedEvents) matchParked(ctx context.Context, tx *sql.Tx, e Event, f F
 	return matchOf(f.DiffersFrom(keyOfLane(lane), Checksum(msg)), err)
 }
 
-// refuseTakenID returns an error if the row with this sequence contains another event than the past event p.
+// ErrIDTaken means that a past event was not parked, because another parked event has its ID.
+var ErrIDTaken = errors.New("two different events have the ID")
+
+// refuseTakenID returns [ErrIDTaken] if the row with this sequence contains another event than the past event p.
 // It compares the keys in the messages, because a decoder may have chosen the row's lane, and has not seen p.
 func (s *ParkedEvents) refuseTakenID(ctx context.Context, q dialect.Querier, p *Parked, sequence int64) error {
 	var headers string
@@ -81,8 +84,7 @@ func (s *ParkedEvents) refuseTakenID(ctx context.Context, q dialect.Querier, p *
 	}
 	past := Fingerprint{Key: p.Key, Checksum: Checksum(p.Message)}
 	if env, err := event.FromMessage(msg); err == nil && past.DiffersFrom(env.PartitionKey, Checksum(msg)) {
-		return fmt.Errorf("two different events have the ID %q, one with key %q and one with key %q: "+
-			"give the second one its own ID or remove it from the history, and rerun the backfill", p.ID, env.PartitionKey, p.Key)
+		return fmt.Errorf("%w %q, one with key %q and one with key %q", ErrIDTaken, p.ID, env.PartitionKey, p.Key)
 	}
 	return nil
 }

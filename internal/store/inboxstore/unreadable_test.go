@@ -40,7 +40,7 @@ func TestDiscardAndBackfillOfAMessageWithoutAKeyTakeTurns(t *testing.T) {
 			check(t, s.Parked.Put(ctx, db, letter))
 			changes := []func(*sql.Tx) error{
 				func(tx *sql.Tx) error {
-					return s.Backfills.ParkPast(ctx, tx, past, []*store.Parked{row("shop", "ready")})
+					return s.Backfills.ParkPast(ctx, tx, past, []*store.Parked{row("shop", "ready")}, func(_ *store.Parked, err error) error { return err })
 				},
 				func(tx *sql.Tx) error {
 					return s.Parked.Change(ctx, tx, letter, store.Discard, func(r store.Record) error {
