@@ -8,7 +8,6 @@ import (
 	"os"
 	"slices"
 	"strconv"
-	"sync"
 	"time"
 
 	"github.com/seambus/seambus/bench/internal/experiments"
@@ -74,21 +73,18 @@ func (o *options) bench(ctx context.Context) error {
 	return errors.Join(err, failures(r))
 }
 
-// runStep runs the first experiment, and meanwhile the others.
+// runStep runs the first experiment, and meanwhile the steps of the others.
 func (o *options) runStep(ctx context.Context, step []frame.Experiment, missing map[string]string) []frame.Result {
-	results := make([]frame.Result, len(step))
-	var first sync.WaitGroup
-	for i, e := range step {
-		place := slices.IndexFunc(o.chosen, func(c frame.Experiment) bool { return c.Name == e.Name })
-		fmt.Fprintf(os.Stderr, "%s %2d of %d, %s: %s\n", time.Now().Format(time.TimeOnly), place+1, len(o.chosen), e.Name, e.Question)
-		if i == 0 {
-			first.Go(func() { results[i] = o.child(ctx, e, missing) })
-		} else {
-			results[i] = o.child(ctx, e, missing)
-		}
+	e := step[0]
+	place := slices.IndexFunc(o.chosen, func(c frame.Experiment) bool { return c.Name == e.Name })
+	fmt.Fprintf(os.Stderr, "%s %2d of %d, %s: %s\n", time.Now().Format(time.TimeOnly), place+1, len(o.chosen), e.Name, e.Question)
+	first := make(chan frame.Result, 1)
+	go func() { first <- o.child(ctx, e, missing) }()
+	var others []frame.Result
+	for _, inner := range steps(step[1:]) {
+		others = append(others, o.runStep(ctx, inner, missing)...)
 	}
-	first.Wait()
-	return results
+	return slices.Insert(others, 0, <-first)
 }
 
 // report returns the report that gets the results. With --update it is the stored one, and without

@@ -36,7 +36,7 @@ func TestPublishedReportRefusesTooLittleWork(t *testing.T) {
 	}
 }
 
-// README.md promises at most 40 minutes, with the build and the start of the servers.
+// README.md promises at most 40 minutes on fast cores, with the build and the start of the servers.
 func TestFullRunKeepsItsTime(t *testing.T) {
 	t.Parallel()
 	if sum := planned(parsed(t, "").chosen); sum > 34*time.Minute {
@@ -48,6 +48,7 @@ func TestFullRunKeepsItsTime(t *testing.T) {
 func TestExperimentsShareAStepOnlyIfAllOfItAreChosen(t *testing.T) {
 	t.Parallel()
 	for only, want := range map[string]int{
+		"idle-trips,ordinary-idle,watch-idle,snapshot,ordinary-delay": 1, "idle-trips,ordinary-delay": 2,
 		"ordinary-idle,watch-idle,snapshot,ordinary-delay": 1, "ordinary-idle,ordinary-delay": 2, "ordinary-idle": 1, "replicas,wholepath": 2,
 	} {
 		if got := len(steps(parsed(t, "--only "+only).chosen)); got != want {

@@ -23,12 +23,12 @@ func (o *options) timeoutOf(e frame.Experiment) time.Duration {
 	case o.size == frame.Long || o.rounds > 0:
 		return 3 * time.Hour
 	default:
-		return 2*e.Time + 2*time.Minute
+		return 3*e.Time + 2*time.Minute // slow cores need up to three times as long
 	}
 }
 
 // steps divides experiments into the steps of a run. While the first experiment of a step waits, the
-// others run one after the other. If one of those is not chosen, each runs alone.
+// others run in steps of their own. If one of those is not chosen, each runs alone.
 func steps(chosen []frame.Experiment) (all [][]frame.Experiment) {
 	for len(chosen) > 0 {
 		names := chosen[0].Meanwhile

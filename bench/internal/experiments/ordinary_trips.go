@@ -24,6 +24,8 @@ func idleRoundTrips() frame.Experiment {
 			"together cover two minutes without gaps. The counts do not depend on the machine's speed.",
 		Needs:  []string{frame.Postgres},
 		Metric: idleTrips,
+		// Each side has its own database, so it receives no notifications from these experiments.
+		Meanwhile: []string{"ordinary-idle", "watch-idle", "snapshot", "ordinary-delay"},
 		Cases: func(size frame.Size) []frame.Case {
 			window := frame.Of(size, 100*time.Millisecond, 4*time.Second, 12*time.Second)
 			ours := &idleService{service: service{Topics: frame.Of(size, 2, ordinaryTopics, ordinaryTopics), Readme: true}, window: window}
@@ -58,7 +60,7 @@ type idleService struct {
 }
 
 func (v *idleService) start(ctx context.Context) (err error) {
-	if v.d, err = stand.NewDatabase(ctx, frame.Postgres); err != nil {
+	if v.d, err = stand.NewOwnDatabase(ctx); err != nil {
 		return err
 	}
 	s, err := v.install(ctx, v.d)
