@@ -54,8 +54,7 @@ func common(a, b transport.Capabilities) transport.Capabilities {
 		MaxDelay: lower(a.MaxDelay, b.MaxDelay), LongDelay: lower(a.LongDelay, b.LongDelay),
 		LongestRedelivery: max(a.LongestRedelivery, b.LongestRedelivery), Unordered: a.Unordered || b.Unordered,
 		BlocksOtherKeys: a.BlocksOtherKeys || b.BlocksOtherKeys, PlainPubSub: a.PlainPubSub || b.PlainPubSub,
-		LagDelay: max(a.LagDelay, b.LagDelay), Lease: max(a.Lease, b.Lease),
-		Groups: lower(a.Groups, b.Groups), Limits: commonLimits(a.Limits, b.Limits),
+		LagDelay: max(a.LagDelay, b.LagDelay), Groups: lower(a.Groups, b.Groups), Limits: commonLimits(a.Limits, b.Limits),
 		OfGroup: func(topic, group string) transport.GroupCapabilities {
 			x, y := a.Group(topic, group), b.Group(topic, group)
 			return transport.GroupCapabilities{Unordered: x.Unordered || y.Unordered, IDHeader: cmp.Or(x.IDHeader, y.IDHeader)}

@@ -3,7 +3,6 @@ package sqs_test
 import (
 	"errors"
 	"testing"
-	"time"
 
 	"github.com/seambus/seambus/internal/testkit/await"
 	"github.com/seambus/seambus/internal/testkit/fakeaws"
@@ -51,12 +50,4 @@ func TestLagHasEachMessageAfterItsDelay(t *testing.T) {
 			t.Errorf("the lag is %d, %v, want 1", lag, err)
 		}
 	})
-}
-
-// Saga deadlines wait for the redelivery of a crashed member's messages.
-func TestCapabilitiesContainTheLease(t *testing.T) {
-	t.Parallel()
-	if got := open(t, fakeaws.New(), sqs.WithLease(5*time.Minute)).Capabilities().Lease; got != 5*time.Minute {
-		t.Errorf("Lease is %v", got)
-	}
 }

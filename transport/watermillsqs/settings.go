@@ -71,7 +71,6 @@ func (s *Settings) Capabilities() transport.Capabilities {
 	sqs := brokers.SQS(s.MessageBytes)
 	caps := wmdriver.Capabilities(scheme, sqs.Limits)
 	caps.LongestRedelivery, caps.LagDelay, caps.Groups = sqs.LongestRedelivery, brokers.SQSLagDelay, 1
-	caps.Lease = s.Lease
 	caps.OfGroup = func(string, string) transport.GroupCapabilities {
 		return transport.GroupCapabilities{IDHeader: sqsapi.IDHeader(s.DeduplicationIDs)}
 	}

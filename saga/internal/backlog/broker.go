@@ -117,7 +117,7 @@ func (r *Reader) addPosition(ctx context.Context, v *View, t *topic, at position
 	reason := fmt.Sprintf("the broker has earlier events of topic %q", t.name)
 	usual := usualWait + r.brokerOf(t).Capabilities().LagDelay
 	if at.reported {
-		usual += r.handOver(t) + proofDelay
+		usual += shortestProof
 		var err error
 		switch at.watermark, err = r.reported(ctx, t.name); {
 		case errors.Is(err, errNoReport):

@@ -29,11 +29,11 @@ import (
 type silent struct {
 	transport.Transport
 
-	lagDelay, lease time.Duration
+	lagDelay time.Duration
 }
 
 func (s silent) Capabilities() transport.Capabilities {
-	return transport.Capabilities{LagDelay: s.lagDelay, Lease: s.lease}
+	return transport.Capabilities{LagDelay: s.lagDelay}
 }
 
 type counting struct {

@@ -34,10 +34,6 @@ func (r *Reader) share(ctx context.Context, reports map[string]report) {
 	if len(reports) == 0 && !r.shared {
 		return
 	}
-	var handOver time.Duration
-	for name := range reports {
-		handOver = max(handOver, r.handOver(r.topics[name]))
-	}
 	err := r.members().Update(ctx, func(all map[string]member, now time.Time) error {
 		delete(all, r.id)
 		if len(reports) > 0 {

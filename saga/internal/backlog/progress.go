@@ -28,19 +28,14 @@ import (
 const (
 	// roundEvery is how often a member begins a round, and reports to the inbox.
 	roundEvery = 5 * time.Second
-	// minHandOver covers the brokers' defaults: SQS hides the events of a dead member for 30 seconds,
-	// and Kafka keeps its partitions for 45.
-	minHandOver = time.Minute
-	// proofDelay is how much longer than the handover the members may need for a watermark although
-	// they have no backlog: a round must begin, reach its count, and be reported.
-	proofDelay = 3 * roundEvery
+	// handOver is how long an event may belong to no live member. By default SQS hides the events of
+	// a dead member for 30 seconds, and Kafka keeps its partitions for 45. Unless the broker knows
+	// only one member, a round goes on for this time after its count is reached.
+	handOver = time.Minute
+	// shortestProof is how long the members may need for a watermark although they have no backlog: a
+	// round must begin, reach its count, go on, and be reported.
+	shortestProof = handOver + 3*roundEvery
 )
-
-// handOver returns how long an event of a topic may belong to no live member. Unless the broker knows
-// only one member, a round goes on for this time after its count is reached.
-func (r *Reader) handOver(t *topic) time.Duration {
-	return max(minHandOver, r.brokerOf(t).Capabilities().Lease+minHandOver/2)
-}
 
 // identity names an event of a topic.
 type identity struct{ source, id string }
@@ -237,7 +232,7 @@ func (r *Reader) measureAll(ctx context.Context) (active bool) {
 
 // measure advances the rounds of a topic, and begins a new one.
 func (r *Reader) measure(ctx context.Context, t *topic) report {
-	p, now, handOver := &t.progress, time.Now(), r.handOver(t)
+	p, now := &t.progress, time.Now()
 	r.forgetTaken(ctx, t)
 	state := transport.GroupState{Lag: -1}
 	if !p.received.IsZero() && !now.Before(p.askAt) {
@@ -280,7 +275,7 @@ func (r *Reader) count(ctx context.Context, t *topic) transport.GroupState {
 	case state.Lag > 0 && state.Oldest < 0:
 		t.progress.onlyCounts = true
 	case state.Oldest > 0 && !t.progress.onlyCounts:
-		t.progress.askAt = time.Now().Add(minHandOver)
+		t.progress.askAt = time.Now().Add(handOver)
 		state.Lag = -1
 	}
 	return state

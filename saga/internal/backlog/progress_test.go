@@ -130,31 +130,23 @@ func TestFailedAnswerThatAnotherMemberHasHandledHoldsNoDeadline(t *testing.T) {
 	})
 }
 
-// The member dies before it has reported the answer. The broker hides the answer for one lease.
+// The member dies before it has reported the answer. The broker hides the answer for 30 seconds.
 func TestDeadlineOnABusyTopicWaitsForTheEventsOfADeadMember(t *testing.T) {
 	t.Parallel()
-	for _, c := range []struct{ lease, hidden time.Duration }{{0, 30 * time.Second}, {30 * time.Second, 30 * time.Second}, {5 * time.Minute, 5 * time.Minute}} {
-		t.Run(c.lease.String(), func(t *testing.T) {
-			t.Parallel()
-			synctest.Test(t, func(t *testing.T) {
-				in, broker, deadline := newInbox(t), busy{silent: silent{lease: c.lease}, lag: 3, members: -1}, time.Now()
-				survivor, _ := member(t, in, broker)
-				if serve(t, survivor, survivor, deadline, c.hidden+15*time.Second) {
-					t.Fatal("the deadline runs before the answer can have come again")
-				}
-				dying, kill := member(t, in, broker)
-				deliver(dying, deadline.Add(-time.Second))
-				await.Virtual(6 * time.Second)
-				kill()
-				if serve(t, survivor, survivor, deadline, c.hidden) {
-					t.Fatal("the report of a dead member expires before its events are redelivered")
-				}
-				if !serve(t, survivor, survivor, deadline, 40*time.Second) {
-					t.Error("the report of a dead member holds the deadline")
-				}
-			})
-		})
-	}
+	synctest.Test(t, func(t *testing.T) {
+		in, broker, deadline := newInbox(t), busy{lag: 3, members: -1}, time.Now()
+		survivor, _ := member(t, in, broker)
+		if serve(t, survivor, survivor, deadline, 45*time.Second) {
+			t.Fatal("the deadline runs before the answer can have come again")
+		}
+		dying, kill := member(t, in, broker)
+		deliver(dying, deadline.Add(-time.Second))
+		await.Virtual(6 * time.Second)
+		kill()
+		if !serve(t, survivor, survivor, deadline, 70*time.Second) {
+			t.Error("the report of a dead member holds the deadline")
+		}
+	})
 }
 
 func TestMemberWithFewEventsHoldsNoDeadline(t *testing.T) {
