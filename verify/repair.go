@@ -72,7 +72,7 @@ func Repair(ctx context.Context, services []Service, o Options, order Order) (*R
 		case errors.Is(err, inboxstore.ErrNoReplay):
 			failed = errors.Join(failed, fmt.Errorf("verify: %w; or send the missing events again with `seambus outbox replay`", err))
 		case errors.Is(err, inboxstore.ErrIDTaken): // the repair has finished, so no live event waits
-			failed = errors.Join(failed, fmt.Errorf("verify: %w", err))
+			failed = errors.Join(failed, fmt.Errorf("verify: %w; a repeated repair stores these events as stale, so that you can redrive them", err))
 		case err != nil:
 			failed = errors.Join(failed, fmt.Errorf("verify: %w; live events of group %q may wait until you repeat the repair", err, c.Group))
 		case !order.DryRun && c.result.Refused == 0:
