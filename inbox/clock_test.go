@@ -75,7 +75,7 @@ func TestDeadLettersAgeByTheClockOfTheDatabase(t *testing.T) {
 	dialecttest.EachServer(t, func(t *testing.T, d dialecttest.Database) {
 		d.Migrated(t, dialect.SetInbox)
 		withClock(t, d, -wrongBy, func(t *testing.T, in *inbox.Inbox) {
-			subscription := consume.LetterWriter{Store: in, Timeout: time.Hour}
+			subscription := consume.LetterWriter{Store: in}
 			_, err := subscription.Write(clockMessage(t.Context(), "given up"), consume.Attempt{}, event.ErrPermanent)
 			must(t, err)
 			letter := event.DeadLetter{Message: clockMessage(t.Context(), "put"), Topic: "orders", Group: "billing"}

@@ -76,7 +76,7 @@ func (in *Inbox) putDeadWithHook(ctx context.Context, letter *store.Parked, o pu
 		in.log.Get().ErrorContext(ctx, "dead-letter hook failed",
 			"topic", letter.Topic, "group", letter.Group, "event_id", letter.ID, "error", errtext.Clean(o.hook.failure))
 	}
-	ctx, cancel := limited(context.WithoutCancel(ctx)) // the hook may have used up the time
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), consume.PutTimeout(letter.Message)) // the hook may have used up the time
 	defer cancel()
 	if stored, err = in.putDeadAlone(ctx, letter, o); err == nil {
 		_ = in.Attempts().Forget(ctx, hookKey(letter)) // otherwise the count expires
@@ -92,7 +92,7 @@ func hookKey(p *store.Parked) middleware.Key {
 // that fails, tryHook sets o.hook.failure. After any other error, the event must be redelivered.
 func (in *Inbox) tryHook(ctx context.Context, letter *store.Parked, o putOptions) (stored bool, err error) {
 	defer in.slots.enter(ctx, letter.Group, letter.Topic)() // a hook occupies a connection as a handler does
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), consume.PutTimeout+hookTimeout)
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), consume.PutTimeout(letter.Message)+hookTimeout)
 	defer cancel()
 	starts, key := in.Attempts(), hookKey(letter)
 	n, err := starts.Begin(ctx, key)

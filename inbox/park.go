@@ -229,7 +229,7 @@ func (in *Inbox) Delay(msg *message.Message, d time.Duration) (parked bool, err 
 }
 
 func (in *Inbox) delayMessage(msg *message.Message, d time.Duration, inRouter bool) (parked bool, err error) {
-	ctx, cancel := limited(context.WithoutCancel(msg.Context()))
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(msg.Context()), consume.PutTimeout(msg))
 	defer cancel()
 	h := &handling{in: in, msg: msg, ctx: ctx, inRouter: inRouter}
 	if err := h.identify(); err != nil || h.replayed.Sequence != 0 {

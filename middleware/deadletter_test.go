@@ -352,3 +352,31 @@ func TestDeadLettersOfTwoGroupsAreDifferentMessages(t *testing.T) {
 		letter.Ack()
 	}
 }
+
+// slowLetters needs this long for each write.
+type slowLetters time.Duration
+
+func (d slowLetters) Put(ctx context.Context, _ *event.DeadLetter) error {
+	select {
+	case <-time.After(time.Duration(d)):
+	case <-ctx.Done():
+	}
+	return ctx.Err()
+}
+
+// With a fixed timeout, a large event on a slow connection would be retried forever.
+func TestDeadLetterTimeoutGrowsWithThePayload(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct {
+		bytes  int
+		write  time.Duration
+		stored bool
+	}{{500, 11 * time.Second, false}, {8 << 20, 25 * time.Second, true}, {8 << 20, 27 * time.Second, false}} {
+		synctest.Test(t, func(t *testing.T) {
+			handler := chain(failing(99, new(int)), middleware.DeadLetter(slowLetters(c.write)))
+			if _, err := handler(message.NewMessage("1", make([]byte, c.bytes))); (err == nil) != c.stored {
+				t.Errorf("a write of %d bytes in %v returned %v", c.bytes, c.write, err)
+			}
+		})
+	}
+}

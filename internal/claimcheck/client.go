@@ -16,6 +16,7 @@ import (
 	"github.com/ThreeDotsLabs/watermill/message"
 
 	"github.com/seambus/seambus/event"
+	"github.com/seambus/seambus/internal/flow/clock"
 	"github.com/seambus/seambus/internal/nilcheck"
 	"github.com/seambus/seambus/internal/safetext/errtext"
 	"github.com/seambus/seambus/payload"
@@ -150,11 +151,8 @@ func permanent(format string, args ...any) error {
 	return event.Permanent(event.Disclose(fmt.Errorf(format, args...)))
 }
 
-// A transfer may take baseTimeout, plus one second for each slowestRate bytes.
-const (
-	baseTimeout = 10 * time.Second
-	slowestRate = 512 << 10
-)
+// A transfer may take baseTimeout, plus [clock.Transfer].
+const baseTimeout = 10 * time.Second
 
 // A store that needs longer than slowFailure to fail would occupy the workers that small events need.
 // Until it works again, only one caller at a time uses it, and the others fail immediately. The pause
@@ -180,7 +178,7 @@ func (c *Client) call(ctx context.Context, size int, request func(context.Contex
 		}
 	}
 	began := time.Now()
-	limited, cancel := context.WithTimeout(ctx, baseTimeout+time.Duration(size/slowestRate)*time.Second)
+	limited, cancel := context.WithTimeout(ctx, baseTimeout+clock.Transfer(size))
 	defer cancel()
 	switch err := request(limited); {
 	case err == nil, errors.Is(err, payload.ErrNotFound):

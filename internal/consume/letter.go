@@ -15,22 +15,27 @@ import (
 	"github.com/seambus/seambus/event"
 	"github.com/seambus/seambus/internal/events/header"
 	"github.com/seambus/seambus/internal/events/metadata"
+	"github.com/seambus/seambus/internal/flow/clock"
 	"github.com/seambus/seambus/internal/safetext/errtext"
 	"github.com/seambus/seambus/transport"
 )
 
 const (
-	// PutTimeout is the default timeout for writing a dead letter.
-	PutTimeout = 10 * time.Second
 	// PutPause is the delay before the next delivery of a message whose letter could not be written.
-	PutPause = 5 * time.Second
+	PutPause   = 5 * time.Second
+	putTimeout = 10 * time.Second
 )
+
+// PutTimeout returns the timeout for storing msg as a dead letter or a waiting event. It grows with the
+// payload, because a large event on a slow connection would otherwise never be stored.
+func PutTimeout(msg *message.Message) time.Duration {
+	return putTimeout + clock.Transfer(len(msg.Payload))
+}
 
 // LetterWriter writes dead letters.
 type LetterWriter struct {
 	Store   event.DeadLetters
 	Handler string // the default is the handler's name in the router
-	Timeout time.Duration
 }
 
 var errNoStore = errors.New("the store is nil")
@@ -42,7 +47,7 @@ func (w *LetterWriter) Write(msg *message.Message, a Attempt, cause error) (*eve
 	if s.Letters != nil {
 		store = s.Letters
 	}
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(msg.Context()), w.Timeout)
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(msg.Context()), PutTimeout(msg))
 	defer cancel()
 	letter := w.letter(ctx, msg, a, cause)
 	before, err := s.Outcome, errNoStore

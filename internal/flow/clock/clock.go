@@ -1,4 +1,4 @@
-// Package clock waits for a time, unless a context ends first.
+// Package clock contains helpers for waits and timeouts.
 package clock
 
 import (
@@ -14,3 +14,9 @@ func Sleep(ctx context.Context, d time.Duration) bool {
 	}
 	return ctx.Err() == nil
 }
+
+// slowestRate is the lowest transfer rate that timeouts allow for, in bytes per second.
+const slowestRate = 512 << 10
+
+// Transfer returns the time to add to a timeout for a payload of this size, in whole seconds.
+func Transfer(bytes int) time.Duration { return time.Duration(bytes/slowestRate) * time.Second }
