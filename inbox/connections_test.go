@@ -122,3 +122,18 @@ func TestBadConnectionsAndFrozenTransactions(t *testing.T) {
 		})
 	})
 }
+
+// For the server, a transaction is idle while the client encodes and sends a statement.
+func TestIdleLimitGrowsWithTheSizeOfADeadLetter(t *testing.T) {
+	t.Parallel()
+	d := dialecttest.Postgres(t)
+	b := bundleWithEffects(t, d)
+	mustExec(t, b.db, `ALTER TABLE seambus_parked ADD idle_limit text DEFAULT current_setting('idle_in_transaction_session_timeout')`)
+	for want, bytes := range map[string]int{"10s": 500, "14s": 2 << 20} {
+		letter := &event.DeadLetter{Group: group, Topic: "orders", ID: want, Message: message.NewMessage(want, make([]byte, bytes))}
+		must(t, b.in.Put(t.Context(), letter))
+		if got := one[string](t, b.db, `SELECT idle_limit FROM seambus_parked WHERE event_id = '`+want+`'`); got != want {
+			t.Errorf("the limit for %d bytes is %s, want %s", bytes, got, want)
+		}
+	}
+}

@@ -239,13 +239,13 @@ func (b *batch) breakFences(err error) {
 	}
 }
 
-// transactFenced is transact for a change to the event that ctx delivers.
-func (in *Inbox) transactFenced(ctx context.Context, fn func(tx *sql.Tx) error) error {
+// transactFenced is transact for storing p, the event that ctx delivers.
+func (in *Inbox) transactFenced(ctx context.Context, p *store.Parked, fn func(tx *sql.Tx) error) error {
 	server, err := failover.Delivered.From(ctx).ServerFor(ctx, in.db)
 	if err != nil {
 		return err
 	}
-	return breakFence(ctx, in.transact(ctx, func(tx *sql.Tx) error {
+	return breakFence(ctx, in.transactWithin(ctx, in.idleLimit(p), func(tx *sql.Tx) error {
 		if err := in.store.CheckServer(ctx, tx, server); err != nil {
 			return err
 		}

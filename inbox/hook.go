@@ -146,7 +146,7 @@ func (t *hookTx) transact(ctx context.Context, server int64) (err error) {
 		return err
 	}
 	defer func() { tx.End(err) }()
-	if err := tx.LimitIdle(hookTimeout + s.Pool.Idle()); err != nil {
+	if err := tx.LimitIdle(hookTimeout + t.in.idleLimit(t.letter)); err != nil {
 		return err
 	}
 	if err := s.CheckServer(ctx, tx.SQL, server); err != nil {

@@ -7,6 +7,7 @@ import (
 
 	"github.com/seambus/seambus/inbox/internal/replay"
 	"github.com/seambus/seambus/internal/db/dialect"
+	"github.com/seambus/seambus/internal/flow/clock"
 	"github.com/seambus/seambus/internal/observe/sharedlog"
 	store "github.com/seambus/seambus/internal/store/inboxstore"
 )
@@ -41,6 +42,17 @@ type Operator struct {
 // transact runs fn in a transaction. If the database ends the transaction because of a deadlock,
 // transact starts again, so fn must not rely on values that it set before.
 func (op *Operator) transact(ctx context.Context, fn func(*sql.Tx) error) error {
+	return op.transactWithin(ctx, op.store.Pool.Idle(), fn)
+}
+
+// idleLimit returns how long a transaction that stores p may be idle. For the server, that includes
+// the time in which the client encodes and sends the payload.
+func (op *Operator) idleLimit(p *store.Parked) time.Duration {
+	return op.store.Pool.Idle() + clock.Transfer(len(p.Message.Payload))
+}
+
+// transactWithin is transact for a transaction that may be idle for this long.
+func (op *Operator) transactWithin(ctx context.Context, idle time.Duration, fn func(*sql.Tx) error) error {
 	defer op.queue.enter(ctx)()
 	return dialect.RetryDeadlocks(ctx, func() (err error) {
 		tx, err := op.store.Pool.Begin(ctx, op.store.OwnLevel())
@@ -48,7 +60,7 @@ func (op *Operator) transact(ctx context.Context, fn func(*sql.Tx) error) error 
 			return err
 		}
 		defer func() { tx.End(err) }()
-		if err := tx.LimitIdle(op.store.Pool.Idle()); err != nil {
+		if err := tx.LimitIdle(idle); err != nil {
 			return err
 		}
 		if err := fn(tx.SQL); err != nil {

@@ -100,7 +100,7 @@ func (in *Inbox) putDead(ctx context.Context, letter *store.Parked, o putOptions
 
 // putDeadAlone stores a dead letter in a transaction in which no hook runs.
 func (in *Inbox) putDeadAlone(ctx context.Context, letter *store.Parked, o putOptions) (stored bool, err error) {
-	err = in.transactFenced(ctx, func(tx *sql.Tx) (err error) {
+	err = in.transactFenced(ctx, letter, func(tx *sql.Tx) (err error) {
 		stored, err = in.writeDead(ctx, tx, letter, o)
 		return err
 	})
@@ -248,7 +248,7 @@ func (in *Inbox) delayMessage(msg *message.Message, d time.Duration, inRouter bo
 
 func (h *handling) delay(w *consume.Waiting, d time.Duration) error {
 	in, ctx, p := h.in, h.ctx, h.parked(store.Delay)
-	if err := in.transactFenced(ctx, func(tx *sql.Tx) error {
+	if err := in.transactFenced(ctx, p, func(tx *sql.Tx) error {
 		if err := in.store.Delays.Delay(ctx, tx, p, w, d); err != nil {
 			return err
 		}
