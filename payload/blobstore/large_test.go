@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -90,17 +91,23 @@ func TestLargestEventIsPublishedDeadLetteredAndRedriven(t *testing.T) {
 	testlevel.All(t)
 	testlevel.Nightly(t)
 	dialecttest.Each(t, func(t *testing.T, d dialecttest.Database) {
-		db, size, sizes := d.Migrated(t, dialect.SetOutbox, dialect.SetInbox), payload.MaxBytes, make(chan int, 2)
+		db, size, handled := d.Migrated(t, dialect.SetOutbox, dialect.SetInbox), payload.MaxBytes, make(chan struct{})
 		want := "the limit is 67108864"
 		if d.Name == dialect.MySQL {
 			must(t, db.QueryRow(`SELECT @@max_allowed_packet`).Scan(&size))
 			size, want = min(size, payload.MaxBytes)-128<<10, "max_allowed_packet"
 		}
-		var calls atomic.Int64
+		// On a busy machine a write can time out, and the event is then redelivered.
+		var fixed atomic.Bool
+		finish := sync.OnceFunc(func() { close(handled) })
 		_, box, in := start(t, new(claimcheck.Memory), db, func(_ context.Context, e raw) error {
-			if sizes <- len(e.data); calls.Add(1) == 1 {
+			if len(e.data) != size {
+				t.Errorf("the handler got %d bytes, want %d", len(e.data), size)
+			}
+			if !fixed.Load() {
 				return bus.Permanent(errors.New("bug"))
 			}
+			finish()
 			return nil
 		})
 		tooLarge := []raw{filled(size+1, "x")}
@@ -118,11 +125,10 @@ func TestLargestEventIsPublishedDeadLetteredAndRedriven(t *testing.T) {
 			dead, _ = in.Parked(t.Context(), inbox.Filter{State: inbox.StateDead, NoPayload: true})
 			return len(dead) == 1
 		})
+		fixed.Store(true)
 		_, err := in.Redrive(t.Context(), inbox.Order{Filter: inbox.Filter{ID: dead[0].ID}, By: "ann", Why: "fixed"})
 		must(t, err)
-		if first, second := <-sizes, await.Receive(t, "the redrive", sizes); first != size || second != size {
-			t.Errorf("the handler got %d and %d bytes, want %d", first, second, size)
-		}
+		await.Receive(t, "the redrive", handled)
 	})
 }
 
