@@ -57,19 +57,20 @@ func TestSlowKeyDoesNotDelayOtherKeys(t *testing.T) {
 			}
 			w.record(webhooks, events...)
 			if w.scheme != "sqs" { // SQS needs a round trip for every ten events of a key, and has no read-ahead to fill
-				w.await("the backlog is published", func() bool { return w.count(`SELECT count(*) FROM seambus_outbox WHERE published_at IS NULL`) == 0 })
+				w.awaitNoneLeft("the backlog is published", func() int { return w.count(`SELECT count(*) FROM seambus_outbox WHERE published_at IS NULL`) })
 			}
+			sentTo := func(condition string) int { return w.count(`SELECT count(*) FROM sent WHERE `+condition, slowCustomer) }
+			before := sentTo(`customer = $1`) // these were handled while the backlog was published
 			for n := range others {
 				w.record(webhooks, webhookDue{Customer: fmt.Sprint("customer-", n)})
 			}
-			sentTo := func(condition string) int { return w.count(`SELECT count(*) FROM sent WHERE `+condition, slowCustomer) }
 			w.await("the other keys are handled", func() bool { return sentTo(`customer <> $1`) == others })
-			ahead := sentTo(`customer = $1`)
+			ahead := sentTo(`customer = $1`) - before
 			if w.figures = fmt.Sprintf("after %d slow events", ahead); ahead > backlog/10 {
 				t.Errorf("the other keys have waited for %d slow events", ahead)
 			}
 
-			w.await("the slow key continues", func() bool { return sentTo(`customer = $1`) > ahead+1 })
+			w.await("the slow key continues", func() bool { return sentTo(`customer = $1`) > before+ahead+1 })
 			if n := w.count(`SELECT count(*) FROM (SELECT number, row_number() OVER (ORDER BY position) AS want FROM sent WHERE customer = $1) s
 WHERE number <> want`, slowCustomer); n > 0 {
 				t.Errorf("%d events of the slow key are out of order", n)

@@ -226,16 +226,6 @@ func (l *ledger) awaitImport(entries int) {
 	})
 }
 
-// awaitNoneLeft waits in steps. Most brokers take one event of a key in each round trip, so a distant one
-// needs minutes for the import.
-func (l *ledger) awaitNoneLeft(what string, left func() int) {
-	l.t.Helper()
-	for n := left(); n > 0; {
-		n = max(n-50, 0)
-		l.await(fmt.Sprintf("%s, until %d are left", what, n), func() bool { return left() <= n })
-	}
-}
-
 // fillPlaces lets the import and the busy accounts wait for the auditor, with more entries behind them.
 // The quiet accounts must then get all other places of the healthy processes.
 func (l *ledger) fillPlaces(healthy []*process) {

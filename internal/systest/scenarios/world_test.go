@@ -233,6 +233,16 @@ func (w *world) await(what string, fact func() bool) {
 	})
 }
 
+// awaitNoneLeft waits in steps. Most brokers take one event of a key in each round trip, so a distant one
+// needs minutes for a key's backlog.
+func (w *world) awaitNoneLeft(what string, left func() int) {
+	w.t.Helper()
+	for n := left(); n > 0; {
+		n = max(n-50, 0)
+		w.await(fmt.Sprintf("%s, until %d are left", what, n), func() bool { return left() <= n })
+	}
+}
+
 func (w *world) awaitLog(p *process, text string) {
 	w.t.Helper()
 	w.await("process "+p.name+" logs: "+text, func() bool { return strings.Contains(p.logs(), text) })
