@@ -122,7 +122,13 @@ func repairAfterBrokerLoss(w *world) {
 		w.deploy(producer, "SEAMBUS_OUTBOXES_DEFAULT_RELAY=false")
 	}
 	w.operate(`seambus create --config shop.yaml --config billing.yaml`)
-	if behindSNS {
+	usual := w.transports
+	if !w.onSQS() { // the new log has another ID
+		w.transports += "\ntopics: {orders: {transport: sql, force: true}}"
+		w.configure(consumer)
+	}
+	forced := w.transports != usual
+	if behindSNS || forced {
 		w.deploy(producer)
 	}
 	w.awaitPublished()
@@ -133,6 +139,12 @@ func repairAfterBrokerLoss(w *world) {
 	w.isBack()
 	w.start(consumer)
 	w.operate(`seambus verify --config shop.yaml --config billing.yaml`)
+	if forced {
+		w.awaitFlow()
+		w.transports = usual
+		w.deploy(producer)
+		w.deploy(consumer)
+	}
 }
 
 func (w *world) deleteQueues() {
