@@ -144,7 +144,9 @@ func (in *Inbox) giveUp(ctx context.Context, tx *sql.Tx, p *store.Parked, r stor
 	}
 	remember(p, history, attempts)
 	hook.annotate(p, history)
-	if err := in.store.Parked.Put(ctx, tx, p); err != nil {
+	row := *p
+	row.Sequence = r.Sequence
+	if err := in.store.Parked.Put(ctx, tx, &row); err != nil {
 		return false, err
 	}
 	return true, in.keepPlace(ctx, tx, p, r)

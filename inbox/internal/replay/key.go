@@ -121,7 +121,7 @@ func hasWork(head *inboxstore.Parked) bool {
 func (r *replay) step(lease inboxstore.Lease, first *inboxstore.Head, renew <-chan time.Time) (more, handled bool, err error) {
 	head, found := first.Parked, true
 	if first.Partial {
-		head, found, err = r.Store.Lanes.Head(r.taking, r.DB, lease)
+		head, found, err = r.Store.Lanes.Head(r.taking, r.DB, lease, first.Size)
 	}
 	switch {
 	case err != nil:

@@ -12,6 +12,7 @@ import (
 
 	"github.com/seambus/seambus/internal/db/dbpool"
 	"github.com/seambus/seambus/internal/db/dialect"
+	"github.com/seambus/seambus/internal/flow/clock"
 )
 
 // database is what all parts of a [Store] share. Its Runner has the short timeout.
@@ -51,8 +52,22 @@ func (s *database) scanOnce(ctx context.Context, tx *sql.Tx, st *dialect.Stateme
 
 // change runs a statement and reports whether it changed a row.
 func (s *database) change(ctx context.Context, q dialect.Querier, text string, args ...any) (bool, error) {
-	n, err := s.Exec(ctx, q, text, args...)
+	bytes := 0
+	for _, arg := range args {
+		if payload, ok := arg.([]byte); ok {
+			bytes += len(payload)
+		}
+	}
+	n, err := s.forPayload(bytes).Exec(ctx, q, text, args...)
 	return n > 0, err
+}
+
+// forPayload returns a runner whose timeout includes the time to transfer a payload of this size.
+func (s *database) forPayload(bytes int) *dbpool.Runner {
+	if extra := clock.Transfer(bytes); extra > 0 {
+		return s.Within(dbpool.Patience + extra)
+	}
+	return s.Runner
 }
 
 // LockSQLite takes SQLite's write lock. Call it first in a transaction that reads before it writes:

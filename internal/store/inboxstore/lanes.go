@@ -269,8 +269,9 @@ var blocksRow = strings.NewReplacer("$1", "seambus_held.grp", "$2", "seambus_hel
 
 // Head returns the first event in a lane that the rest of the lane waits for. It returns false if
 // the lane has no such event, or if the lease is lost. While a backfill runs, it returns no live events.
-func (s *Lanes) Head(ctx context.Context, q dialect.Querier, l Lease) (p Parked, ok bool, err error) {
-	p, err = scanWithServer(s.run.Row(ctx, q, inLeasedLane+firstInLane, l.Group, l.Topic, l.Key, l.token))
+// size is the expected size of the payload, which extends the timeout.
+func (s *Lanes) Head(ctx context.Context, q dialect.Querier, l Lease, size int) (p Parked, ok bool, err error) {
+	p, err = scanWithServer(s.run.forPayload(size).Row(ctx, q, inLeasedLane+firstInLane, l.Group, l.Topic, l.Key, l.token))
 	if errors.Is(err, sql.ErrNoRows) {
 		return p, false, nil
 	}

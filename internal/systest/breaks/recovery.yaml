@@ -113,3 +113,19 @@
   package: internal/store/inboxstore
   test: TestHeadsLinkOnlyEventsThatWaitForTheirTurn
   level: all
+
+- promise: The timeout for storing or reading a parked event grows with its payload.
+  file: internal/store/inboxstore/database.go
+  old: 'dbpool.Patience + extra'
+  new: 'dbpool.Patience'
+  package: internal/store/inboxstore
+  test: TestLargePayloadIsSentOnceWithALongerTimeout/postgres
+  level: all
+
+- promise: A new dead letter sends its payload to the database once.
+  file: internal/store/inboxstore/parked.go
+  old: 'p.Source, p.Sequence != 0;'
+  new: 'p.Source, true;'
+  package: internal/store/inboxstore
+  test: TestLargePayloadIsSentOnceWithALongerTimeout/postgres
+  level: all
