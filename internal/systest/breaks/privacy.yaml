@@ -33,3 +33,10 @@
   new: return env, nil
   package: internal/systest/privacy
   test: TestEncryptedContentAppearsOnlyInHandlers
+
+- promise: A backfilled group does not handle the broker's copy of an erased event.
+  file: outbox/history.go
+  old: metadata.ReportErased(ctx, h.erasedIn(rows))
+  new: metadata.ReportErased(ctx, h.erasedIn(rows[:min(len(rows), 1)]))
+  package: erase
+  test: TestBrokersCopyOfAnErasedEventDoesNotFollowABackfill
