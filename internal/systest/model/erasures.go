@@ -143,6 +143,16 @@ func (s *story) erasedForGood() bool { return unhandledIn(s.erasures) || s.leftO
 // leftOutOfBackfill reports whether the event is erased, and its group began with a backfill.
 func (s *story) leftOutOfBackfill() bool { return len(s.erasures) > 0 && s.group.From != 0 }
 
+// triesWithoutPayload counts the attempts of a copy that is new to the group, and whose payload an erasure has deleted
+// from the store. The group cannot read such a copy, so it must dead-letter it.
+func (s *story) triesWithoutPayload() int {
+	return count(s.tries, func(t Try) bool {
+		return t.PayloadDeleted && t.Result == Failed && slices.ContainsFunc(s.erasures, func(e Erasure) bool {
+			return e.Begin <= t.At && (s.outlived(s.group.KeepsIDs, t.At) || !slices.Contains(e.Groups, s.group.Name))
+		})
+	})
+}
+
 // erasedTimers counts the scheduled events of a topic that were erased and never sent.
 func (c *checker) erasedTimers(topic string) (n int) {
 	for i := range c.Writes {

@@ -148,3 +148,30 @@ func TestAnErasureWaitsForARelayOnlyAfterItHasErasedAnUnhandledEvent(t *testing.
 		"another doubt":   {then(200, "a", false), rule},
 	})
 }
+
+func TestACopyWithoutItsPayloadIsADeadLetterOnlyIfItIsNewToTheGroup(t *testing.T) {
+	t.Parallel()
+	const both = "dead letter without its type; given up with attempts left"
+	letter := all(deadA, call("b", 1, Fine), func(h *History) { h.Writes[0].Events[0].Type = "paid" })
+	erased := func(at Time, groups ...string) change {
+		return func(h *History) {
+			h.Erasures = []Erasure{{Begin: at, End: at + 1, Key: "k", Complete: true, Erased: ids("a"), Groups: groups}}
+		}
+	}
+	tried := func(deleted bool) change {
+		return func(h *History) {
+			h.Tries = []Try{{At: 90, Group: "g", ID: "a", Result: Failed, PayloadDeleted: deleted}}
+		}
+	}
+	keepsIDs := func(d Time) change {
+		return func(h *History) { h.Groups[0].KeepsIDs, h.End.Records = d, h.End.Records[1:] }
+	}
+	checkCases(t, map[string]ruleCase{
+		"the ID has expired":   {all(letter, erased(50, "g"), tried(true), keepsIDs(10)), ""},
+		"the group is newer":   {all(letter, erased(50), tried(true)), ""},
+		"the ID is still kept": {all(letter, erased(50, "g"), tried(true)), both + "; erased event came back"},
+		"the payload exists":   {all(letter, erased(50), tried(false)), both},
+		"erased later":         {all(letter, erased(95), tried(true)), both},
+		"not erased":           {all(letter, tried(true), keepsIDs(10)), both},
+	})
+}

@@ -207,6 +207,8 @@ type Try struct {
 	Interrupted bool
 	// IDTaken is true if the inbox has refused the event, because another event has its ID.
 	IDTaken bool
+	// PayloadDeleted is true if the message refers to an object that was deleted from the payload store.
+	PayloadDeleted bool
 	// Generation changes when an operator repeats the event.
 	Generation string
 	// Steps is empty unless the handler has two steps.

@@ -47,6 +47,6 @@ func (c *checker) hooks() {
 // for an event that could not be decoded, or that an operator has dead-lettered.
 func (s *story) needsHook() bool {
 	return len(s.calls) > 0 && !s.NeedsRollout &&
-		!slices.ContainsFunc(s.calls, func(call Call) bool { return call.Result == Unreadable }) &&
+		s.results(Unreadable)+s.triesWithoutPayload() == 0 &&
 		!slices.ContainsFunc(s.orders, func(o Order) bool { return o.Action == GiveUp })
 }

@@ -27,6 +27,7 @@ func (c *checker) attempts(s *story) {
 		return
 	}
 	spent := s.results(Failed, Permanent) + count(s.tries, func(t Try) bool { return c.mayCount(s.group, t) })
+	spent += s.triesWithoutPayload()
 	spent += s.kills() // a crash that another event or a fault has caused does not count
 	if s.group.DurableAttempts {
 		// Deliveries that overlap share the count. Each copy may overlap with a replay from the inbox.
@@ -42,7 +43,7 @@ func (c *checker) attempts(s *story) {
 	for _, r := range s.records {
 		counted = max(counted, min(r.Attempts, s.group.Attempts))
 	}
-	if s.wasDead() && s.ordered(GiveUp) == 0 && s.results(Permanent) == 0 && !c.lostItsID(s) && spent < s.group.Attempts {
+	if s.wasDead() && s.ordered(GiveUp) == 0 && s.results(Permanent)+s.triesWithoutPayload() == 0 && !c.lostItsID(s) && spent < s.group.Attempts {
 		c.blame(s, NoHarm, "given up with attempts left", "own failures: ", spent)
 	} else if counted > spent {
 		c.blame(s, NoHarm, "attempt counted without a failure", counted, " counted, own failures: ", spent)

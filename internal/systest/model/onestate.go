@@ -17,7 +17,7 @@ func (c *checker) oneState() {
 			c.hasReason(s)
 		}
 		for _, r := range s.records {
-			if r.Status == Dead && r.Type != s.Type && s.results(Unreadable) == 0 {
+			if r.Status == Dead && r.Type != s.Type && s.results(Unreadable)+s.triesWithoutPayload() == 0 {
 				c.blame(s, OneState, "dead letter without its type")
 			}
 			if r.Status == Stale && !r.Content {

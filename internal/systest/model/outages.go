@@ -72,7 +72,7 @@ func (c *checker) delays(s *story) {
 		a, b := s.calls[i-1], s.calls[i]
 		unused = slices.DeleteFunc(unused, func(o Order) bool { return i > 1 && o.End < s.calls[i-2].End })
 		if !c.moves(s, a) || s.orderedBetween(a.Begin, b.Begin, GiveUp) || c.setBackBetween(a.Begin, b.End) ||
-			s.forgottenBetween(a.Begin, b.Begin) {
+			s.forgottenBetween(a.Begin, b.Begin) || c.redrivenAfterCollision(s, a.End, b.Begin) {
 			continue
 		}
 		switch {

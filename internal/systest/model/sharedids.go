@@ -14,6 +14,14 @@ func (c *checker) lostItsID(s *story) bool {
 	})
 }
 
+// redrivenAfterCollision reports whether, in this period, the inbox has refused s because of its ID, and an operator
+// has redriven the dead letter. Like any redrive, that ends the delay and resets the attempts.
+func (c *checker) redrivenAfterCollision(s *story, from, to Time) bool {
+	return c.lostItsID(s) && slices.ContainsFunc(s.tries, func(t Try) bool {
+		return t.IDTaken && from <= t.At && t.At <= to && s.orderedBetween(t.At, to, Redrive, RedriveOutOfOrder)
+	})
+}
+
 // derivedID returns the derived ID under which s was first redriven before some time, or "". Only an event
 // that has lost its ID may have one.
 func (c *checker) derivedID(s *story, at Time) string {

@@ -1,6 +1,9 @@
 package model
 
-import "testing"
+import (
+	"testing"
+	"time"
+)
 
 func TestAnEventThatSharesItsIDMayBeADeadLetterButNotLost(t *testing.T) {
 	t.Parallel()
@@ -21,6 +24,28 @@ func TestAnEventThatSharesItsIDMayBeADeadLetterButNotLost(t *testing.T) {
 		"its own ID":    {secondIsDead, early},
 		"dropped":       {all(shared, applies("a")), "lost"},
 		"both are dead": {all(shared, applies(), call("c", 1, Fine), unreadLetter("a"), unreadLetter("b")), early + "; " + early},
+	})
+}
+
+func TestOnlyARedriveAfterAnIDCollisionEndsADelay(t *testing.T) {
+	t.Parallel()
+	const both = "tried before the end of its delay; attempts not carried over"
+	shared := all(call("b", 1, Fine), func(h *History) {
+		h.Writes[1].Key = "other"
+		h.Writes[0].Events[0].SharedID, h.Writes[1].Events[0].SharedID = "x", "x"
+	})
+	refusedAt := func(at Time) change {
+		return func(h *History) {
+			h.Tries = append(h.Tries, Try{At: at, Group: "g", ID: "a", Result: Failed, IDTaken: true})
+		}
+	}
+	early := delayed(time.Second, 1) // the first call ends at 40, and an order is at 50
+	checkCases(t, map[string]ruleCase{
+		"refused and redriven":    {all(early, shared, refusedAt(45), order(Redrive)), ""},
+		"not redriven":            {all(early, shared, refusedAt(45)), both},
+		"not refused":             {all(early, shared, order(Redrive)), both},
+		"refused before the call": {all(early, shared, refusedAt(20), order(Redrive)), both},
+		"refused after the order": {all(early, shared, refusedAt(60), order(Redrive)), both},
 	})
 }
 

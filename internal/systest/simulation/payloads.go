@@ -137,24 +137,39 @@ func (w *world) payloadStore() payload.Store {
 
 var objectName = regexp.MustCompile(`"object":"([^"]+)"`)
 
+// objectOf returns the name of the object that msg refers to, or "".
+func objectOf(msg *message.Message) string {
+	if !claimcheck.IsReference(msg) {
+		return ""
+	}
+	if m := objectName.FindSubmatch(msg.Payload); m != nil {
+		return string(m[1])
+	}
+	return ""
+}
+
 // payloadIn returns the payload that msg contains or refers to.
 func payloadIn(msg *message.Message) []byte {
 	if !claimcheck.IsReference(msg) {
 		return msg.Payload
 	}
-	if m := objectName.FindSubmatch(msg.Payload); m != nil {
-		if data, ok := uploads.Load(string(m[1])); ok {
-			return data.([]byte)
-		}
+	if data, ok := uploads.Load(objectOf(msg)); ok {
+		return data.([]byte)
 	}
 	return nil
 }
 
+// hasDeleted reports whether msg refers to an object that was deleted.
+func (b *bucket) hasDeleted(msg *message.Message) (deleted bool) {
+	if name := objectOf(msg); name != "" {
+		_, deleted = b.deleted.Load(name)
+	}
+	return deleted
+}
+
 // checkOwnCopy reports a parked event that contains a reference, unless an erasure has deleted its object.
 func (w *world) checkOwnCopy(msg *message.Message) {
-	if m := objectName.FindSubmatch(msg.Payload); m != nil && claimcheck.IsReference(msg) {
-		if _, deleted := w.bucket.deleted.Load(string(m[1])); !deleted {
-			w.ok("inbox", fmt.Errorf("event %s is stored without its payload", msg.UUID))
-		}
+	if objectOf(msg) != "" && !w.bucket.hasDeleted(msg) {
+		w.ok("inbox", fmt.Errorf("event %s is stored without its payload", msg.UUID))
 	}
 }
