@@ -322,11 +322,12 @@ func TestLastCallAfterCrashesRunsAlone(t *testing.T) {
 			bus.Subscribe(b, s.topic, "billing", bus.Call(func(ctx context.Context, e placed) (int, error) {
 				running.Add(1)
 				defer running.Add(-1)
-				err := p.work(ctx, time.Second, false)
-				if e.OrderID == 2 {
-					beside.Store(running.Load() - 1)
+				if e.OrderID != 2 {
+					return 0, p.work(ctx, 5*time.Second, false) // longer than a suspect waits for its turn
 				}
-				return 0, errors.Join(err, p.work(ctx, time.Second, false))
+				err := p.work(ctx, time.Second, false)
+				beside.Store(running.Load() - 1)
+				return 0, err
 			}, nil), bus.Ignore[delivered]())
 		}
 		s.start(subscribe).stop()

@@ -109,6 +109,7 @@ func TestIDsStay28DaysDiscardedLetters30AndStaleEventsForever(t *testing.T) {
 				b.oldData(t, "billing", "orders", age)
 				sweep(t, in)
 				b.wantData(t, "billing", "orders", want.data)
+				sweep(t, b.service(t, group, "")) // only the group's own service deletes its stale events
 				b.wantStale(t, want.stale)
 			})
 		})

@@ -79,7 +79,7 @@
 - promise: A stop on sql that finds a crash or a failover stores no position, and does not fail.
   file: transport/sqllog/positions.go
   old: "if errors.Is(err, errEpoch) {"
-  new: "if errors.Is(err, errAlone) {"
+  new: "if errors.Is(err, errEpoch) && false {"
   package: transport/sqllog
   test: TestDrainThatFindsACrashStoresNoPosition
   level: all

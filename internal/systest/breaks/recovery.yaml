@@ -14,8 +14,8 @@
 
 - promise: A replay with quick handlers leases many keys at once.
   file: inbox/internal/replay/line.go
-  old: '= 2 * inboxstore.MaxSet'
-  new: '= 0'
+  old: 'min(l.ahead+1, maxAhead,'
+  new: 'min(l.ahead+1, 0,'
   package: inbox
   test: TestReplayLeasesManyKeysOnlyWhileItsHandlersAreQuick
 
@@ -61,6 +61,7 @@
   new: ''
   package: inbox
   test: TestBatchClaimsStoredEventsTogether/postgres
+  level: all
 
 - promise: A backfill reads its history while it stores the previous batch.
   file: inbox/backfill.go
