@@ -1,9 +1,6 @@
 package metadata
 
-import (
-	"context"
-	"time"
-)
+import "context"
 
 // A history adds these notes to past events. The backfill removes them, so handlers do not see them.
 const (
@@ -18,10 +15,7 @@ const (
 )
 
 // ErasedEvent is an event that a history leaves out, although the broker may still deliver a copy.
-type ErasedEvent struct {
-	Source, Key string
-	Recorded    time.Time
-}
+type ErasedEvent struct{ Source, ID, Key string }
 
 type onErasedKey struct{}
 

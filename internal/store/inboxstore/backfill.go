@@ -211,6 +211,13 @@ func (s *Backfills) ParkPast(ctx context.Context, tx *sql.Tx, b *Backfill, event
 	return s.lanes.settle(ctx, tx, lanes)
 }
 
+// Skip stores the IDs of at most [MaxSet] events that the group must not handle. If a copy is already parked, its
+// replay drops it.
+func (s *Backfills) Skip(ctx context.Context, tx *sql.Tx, events []Event) error {
+	_, err := s.ids.insertUnhandled(ctx, tx, events)
+	return err
+}
+
 // Past counts the past events that are not handled yet, without dead letters. due leaves out those
 // behind dead letters that hold their lanes. There may be a million of these, so Past reads only the
 // lanes that are being replayed for it. Each count ends at limit.
