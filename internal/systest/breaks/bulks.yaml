@@ -18,6 +18,7 @@
   new: 'len(rows) > insertRows {'
   package: outbox
   test: TestBulkOnPostgresWritesTheSameRowsWithFourteenArgumentsAtMost
+  level: all
 
 - promise: On SQLite a statement keeps its connection until it has its result.
   file: internal/db/dbpool/runner.go

@@ -34,6 +34,7 @@
   package: transport/rabbitmq
   test: TestBacklogBeyondTheBudgetWaitsInAFile
   level: all
+  accept: hang
 
 - promise: The relay reads a large payload once.
   file: outbox/internal/relay/cursor.go

@@ -3,7 +3,7 @@
   old: 'Excused: mayExcuse && ('
   new: 'Excused: false && ('
   package: bus
-  test: TestSettingsAndErrorsDecideWhetherAnOutageCostsAttempts/own policy, turned on
+  test: TestSettingsAndErrorsDecideWhetherAnOutageCostsAttempts/own policy
 
 - promise: A system that is down for an hour gets fewer than 1,000 calls.
   file: internal/flow/outage/stop.go

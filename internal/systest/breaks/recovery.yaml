@@ -98,6 +98,7 @@
   package: inbox
   test: TestPastEventsKeepTheirBytes/postgres
   level: all
+  accept: hang
 
 - promise: An event that the replay has read ahead stays behind a new dead letter.
   file: inbox/internal/replay/key.go

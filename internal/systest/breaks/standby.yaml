@@ -124,3 +124,4 @@
   new: 'm.HasCall()'
   package: bus
   test: TestFirstStepsAndDurableAttemptsMakeASubscriptionSticky
+  level: all
