@@ -2,6 +2,7 @@ package erase_test
 
 import (
 	"context"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -11,7 +12,11 @@ import (
 
 	"github.com/seambus/seambus/erase"
 	"github.com/seambus/seambus/inbox"
+	"github.com/seambus/seambus/internal/events/fate"
+	"github.com/seambus/seambus/internal/ops/fleet"
+	"github.com/seambus/seambus/internal/ops/trail"
 	"github.com/seambus/seambus/internal/testkit/dialecttest"
+	"github.com/seambus/seambus/verify"
 )
 
 // backfillSearch starts the group search with a backfill.
@@ -55,7 +60,34 @@ func TestBrokersCopyOfAnErasedEventDoesNotFollowABackfill(t *testing.T) {
 		s.awaitHandled("search", "a8 b8")
 		s.awaitRows(s.billing, `SELECT event_id FROM seambus_parked WHERE grp = 'search'`, "")
 		s.wantNothingIn(s.billing)
+
+		traced, err := trail.ByID(t.Context(), []fleet.Service{fleet.Of("billing", s.in), fleet.Of("shop", nil, s.op)}, "b9", trail.Quick)
+		s.must(err)
+		e := traced.Events[0]
+		if i := slices.IndexFunc(e.Answers, func(a trail.Answer) bool { return a.Group == "search" }); e.Has(trail.Stale) || e.Answers[i].State != fate.Erased {
+			t.Errorf("the trace of b9 has the steps %+v and the answers %+v, want it erased and not stale", e.Steps, e.Answers)
+		}
+		services := []verify.Service{{Outboxes: []verify.Outbox{{DB: s.shop}}, Inbox: s.billing, Transport: s.log}}
+		r, err := verify.Compare(t.Context(), services, verify.Options{Groups: []string{"search"}})
+		if s.must(err); r.Groups[0].Stale != 0 || r.Groups[0].Discarded != 3 {
+			t.Errorf("verify reports %+v, want three discarded events and no stale one", r.Groups[0])
+		}
 	})
+}
+
+func TestABackfillThatReadOnlyErasedEventsLeavesTheGroupNew(t *testing.T) {
+	t.Parallel()
+	s := newScene(t, dialecttest.SQLite(t))
+	s.start(s.box.Run)
+	s.consume("billing")
+	s.record("a1")
+	s.recordAt(time.Now().Add(time.Hour), "b1") // never published, so the broker has no copy
+	s.awaitHandled("billing", "a1")
+	s.erase(erase.Order{IDs: []string{"a1", "b1"}, Unhandled: true}, "a1 b1", "")
+	history := s.op.History("customers", time.Time{})
+	s.backfillSearch(history)
+	s.wantSkipped("a1", "a1")
+	s.did(s.in.Backfill(t.Context(), inbox.Backfill{Group: "search", Topic: "customers", History: history}))
 }
 
 func TestAnErasureDoesNotMakeABackfilledGroupSkipEarlierEventsOfTheKey(t *testing.T) {

@@ -205,6 +205,9 @@ func (s *side) event(row *outboxstore.Entry) fate.Event {
 }
 
 func (c *comparison) fate(s *side, row *outboxstore.Entry, r inboxstore.Receipt, v inboxstore.KeyVersion, b fate.Broker) fate.Answer {
+	if row.State == outboxstore.Discarded && r.State == inbox.StateStale && r.Place == 0 { // a backfill stores the IDs of erased events
+		r.State = inbox.StateDiscarded
+	}
 	return c.judgeEvent(fate.Facts{Event: s.event(row), Group: &c.known, Record: r.State, InSnapshot: inSnapshot(row, v), Broker: b, Now: time.Now()})
 }
 

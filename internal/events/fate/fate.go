@@ -78,6 +78,8 @@ func Of(f *Facts) Answer {
 	}
 	a, decided := byRecord[f.Record]
 	switch {
+	case f.Record == RecordDropped && e.Erased: // a backfill stores the IDs of erased events
+		return Answer{State: Erased, Kind: RecordErased}
 	case decided:
 		a.Kind = f.Record
 		return a

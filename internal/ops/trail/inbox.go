@@ -191,6 +191,8 @@ func (r *inboxReader) handled(e *Event, h inbox.Handled) {
 		return (s.What == Discarded || s.What == Stale || s.What == Erased) && s.Place == at && s.Service == r.service
 	}):
 		// the audit entry or the kept event has already added this step
+	case e.facts.Erased:
+		r.add(e, h.Group, h.At, Erased, "the group has only its ID, and skips its copies")
 	default:
 		r.add(e, h.Group, h.At, Stale, "dropped, because a later version of its key had been handled")
 	}

@@ -223,6 +223,8 @@ func (s *search) find(ctx context.Context, ids ...string) error {
 				return err
 			}
 		}
+	}
+	for _, service := range s.services { // an inbox's record can only be explained once the outbox's row is known
 		if service.Inbox != nil {
 			if err := s.readInbox(ctx, service.Name, service.Inbox.Inbox, ids); err != nil {
 				return err

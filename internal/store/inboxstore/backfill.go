@@ -265,6 +265,6 @@ ORDER BY partition_key COLLATE "C"`+toWrite+`) lanes`, group, topic); err != nil
 // HandlesKeys reports whether a group has handled events with a key on a topic.
 func (s *Backfills) HandlesKeys(ctx context.Context, q dialect.Querier, group, topic string) (handles bool, err error) {
 	err = s.slow.Row(ctx, q, `SELECT EXISTS (SELECT 1 FROM seambus_versions WHERE grp = $1 AND topic = $2)
-  OR EXISTS (SELECT 1 FROM seambus_inbox WHERE grp = $1 AND topic = $2 AND partition_key <> '')`, group, topic).Scan(&handles)
+  OR EXISTS (SELECT 1 FROM seambus_inbox WHERE grp = $1 AND topic = $2 AND partition_key <> '' AND stale = 0)`, group, topic).Scan(&handles)
 	return handles, err
 }

@@ -18,6 +18,15 @@ func (s *History) Since(ctx context.Context, topic string, since time.Time, afte
   AND seq > $3 AND seq <= $4 ORDER BY seq LIMIT $5`, topic, dialect.Micros(since), after, upTo, limit)
 }
 
+// Erased returns those of the rows with these numbers that were erased after a relay may have published them.
+func (s *History) Erased(ctx context.Context, seqs dialect.List) ([]*Row, error) {
+	if len(seqs) == 0 {
+		return nil, nil
+	}
+	return collect(ctx, s.run, scanRow, `SELECT `+columns+` FROM seambus_outbox `+byNumber+` WHERE seq {in $1} AND `+isErased+`
+  AND last_error <> 'scheduled'`, seqs)
+}
+
 // Migrated returns when the tables were created, in microseconds since 1970. Two outboxes have
 // different times, and a copy of an outbox has the time of its original.
 func (s *History) Migrated(ctx context.Context) (micros int64, err error) {

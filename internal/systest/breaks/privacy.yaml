@@ -36,7 +36,7 @@
 
 - promise: A backfilled group does not handle the broker's copy of an erased event.
   file: outbox/history.go
-  old: metadata.ReportErased(ctx, erasedIn(rows))
-  new: metadata.ReportErased(ctx, erasedIn(rows[:min(len(rows), 1)]))
+  old: h.reportErased(ctx, rows)
+  new: h.reportErased(ctx, rows[:min(len(rows), 1)])
   package: erase
   test: TestBrokersCopyOfAnErasedEventDoesNotFollowABackfill
