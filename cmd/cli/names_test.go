@@ -52,7 +52,7 @@ func TestNamesThatMayExistAreNotRefused(t *testing.T) {
 	text := `{version: 1, transport: memory, databases: {main: {url: "` + url + `"}}, outboxes: {default: {}}, subscriptions: {users/mail: {}}, retired: [orders/old]`
 	file := " --config " + writeConfig(t, text+", inbox: {}}")
 	noInbox := " --config " + writeConfig(t, text+"}")
-	unreadable := " --config " + serviceAt(t, "shop", migratedURL(t, billingHasRun, `DROP TABLE seambus_retentions`))
+	unreadable := " --config " + writeConfig(t, strings.Replace(text, url, migratedURL(t, `DROP TABLE seambus_retentions`), 1)+", inbox: {}}")
 	source := " --dialect sqlite --dsn-env " + newVariable(t, strings.TrimPrefix(url, "sqlite://"))
 	for _, c := range []struct {
 		line string
@@ -65,7 +65,7 @@ func TestNamesThatMayExistAreNotRefused(t *testing.T) {
 		{"deadletter list --group shipping" + file, exitNoRow, "choose from: billing, mail, old"},
 		{"deadletter list --group billing" + source, exitOK, "SEQ"},
 		{"deadletter list --group Billing" + source, exitNoRow, `did you mean "billing"?`},
-		{"deadletter list --group biling" + unreadable, exitOK, "SEQ"},
+		{"deadletter list --group maill" + unreadable, exitOK, "SEQ"}, // although it resembles a group in the file
 		{"verify --group maill" + noInbox, exitUnknown, "warning: unknown group"},
 		{"outbox list --topic invoices-v2" + file, exitOK, "i1"},
 		{"outbox list --topic invoices-v1" + file, exitOK, "warning: unknown topic"}, // the outbox may have deleted its rows

@@ -67,7 +67,7 @@
   old: if s.listed || !strings.Contains(
   new: if !s.listed || !strings.Contains(
   package: cmd/cli
-  test: TestAStartShowsTheLinesThatCreateNeeds/sqs
+  test: TestAStartShowsTheLinesThatCreateNeeds/rabbitmq
   level: all
 
 - promise: trace and the console say "handled".

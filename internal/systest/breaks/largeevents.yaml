@@ -41,7 +41,8 @@
   old: 'single := c.rowBytes < largeRow'
   new: 'single := true'
   package: outbox
-  test: TestRelayDoesNotReadTheLargePayloadsInFlightAgain
+  test: TestRelayDoesNotReadTheLargePayloadsInFlightAgain/postgres
+  level: all
 
 - promise: The log collects the payloads of a batch without copying them again.
   file: transport/sqllog/append.go

@@ -90,7 +90,7 @@
 - promise: A relay that stops wakes the others.
   file: outbox/internal/relay/run.go
   old: r.announceRelease()
-  new: _ = late
+  new: _ = r.announceRelease
   package: outbox
   test: TestRelayThatStopsWakesAnotherOne
   level: all
