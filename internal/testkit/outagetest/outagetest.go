@@ -1,5 +1,5 @@
 // Package outagetest checks on any transport that an outage costs time, but no events. Each case has
-// a bus with default settings and an inbox, and no operator acts. go test -v prints the figures.
+// a bus with default settings and an inbox. go test -v prints the figures.
 package outagetest
 
 import (
@@ -17,6 +17,7 @@ import (
 	"golang.org/x/time/rate"
 
 	"github.com/seambus/seambus/bus"
+	"github.com/seambus/seambus/inbox"
 	"github.com/seambus/seambus/internal/testkit/await"
 	"github.com/seambus/seambus/internal/testkit/testlevel"
 )
@@ -172,8 +173,14 @@ func failingKey(s *scene) {
 	s.wantEffects(others)
 	if s.size != small {
 		fixed.Store(true)
-		s.await("the queue is empty", func() bool { return s.accepted.Load()+s.dead("bad") >= int64(others+queue) })
-		s.wantEffects(others + queue - int(s.dead("bad")))
+		s.await("the queue is empty", func() bool {
+			if s.dead("bad") > 0 { // on a slow database, the first event has used up its attempts and blocks the key
+				_, err := s.inbox.Redrive(s.t.Context(), inbox.Order{By: "test", Why: "the API is fixed"})
+				s.must(err)
+			}
+			return s.accepted.Load() >= int64(others+queue)
+		})
+		s.wantEffects(others + queue)
 	}
 }
 

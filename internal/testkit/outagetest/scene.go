@@ -140,7 +140,7 @@ func (s *scene) wantEffects(n int) time.Duration {
 
 // effects counts the effects. It fails the test unless each key has each version once, in order.
 func (s *scene) effects() (n int) {
-	last := map[string]uint64{"bad0": uint64(s.dead("bad0"))} // its first events may have used up their attempts
+	last := make(map[string]uint64)
 	rows, err := s.stage.DB.QueryContext(s.t.Context(), `SELECT name, version FROM effects ORDER BY seq`)
 	s.must(err)
 	defer func() { _ = rows.Close() }()
