@@ -59,14 +59,14 @@
   old: e.Twin = twins[row.Identity] != nil
   new: e.Twin = false
   package: verify
-  test: TestTwoEventsUnderOneIDAreNotBothApplied/other_content/sqlite
+  test: TestTwoEventsUnderOneIDAreNotBothApplied/different_content/sqlite
 
 - promise: A repair gives the second event under one id once, and never the first.
   file: internal/events/fate/reused.go
   old: replaced := len(r.Repaired) > 0 && later <= 0
   new: replaced := false
   package: verify
-  test: TestTwoEventsUnderOneIDAreNotBothApplied/other_content/sqlite
+  test: TestTwoEventsUnderOneIDAreNotBothApplied/different_content/sqlite
 
 - promise: erase keeps an event that a group has dropped for another key under one id.
   file: erase/outbox.go

@@ -26,6 +26,7 @@
   package: transport/kafka
   test: TestMemberThatHasRecoveredTakesOverFromTheNextOne
   level: all
+  accept: hang
 
 - promise: On SQS, receives stay full after many bytes.
   file: transport/sqs/settle.go

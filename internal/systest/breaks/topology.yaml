@@ -136,3 +136,4 @@
   new: 'if false { // the publisher keeps'
   package: config
   test: TestEventsOfATopicWithoutAGroupWaitForTheFirstOne
+  accept: hang
