@@ -39,6 +39,7 @@
   new: 'case false:'
   package: internal/ops/tail
   test: TestOutboxShowsEachRowOnceAlsoIfItsCommitIsLate
+  level: all
 
 - promise: tail shows no record of an aborted transaction on Kafka.
   file: transport/kafka/peek.go
@@ -53,6 +54,7 @@
   new: return f.read, func() {}, nil
   package: transport/nats
   test: TestFollowShowsNewMessagesReportsALossAndDeletesItsConsumer
+  level: all
 
 - promise: tail warns of messages that the log has deleted before they were read.
   file: transport/sqllog/peek.go
