@@ -40,6 +40,7 @@
   package: internal/ops/tail
   test: TestOutboxShowsEachRowOnceAlsoIfItsCommitIsLate
   level: all
+  accept: hang
 
 - promise: tail shows no record of an aborted transaction on Kafka.
   file: transport/kafka/peek.go
