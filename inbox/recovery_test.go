@@ -162,7 +162,8 @@ func TestReplayLeasesManyKeysOnlyWhileItsHandlersAreQuick(t *testing.T) {
 			}
 			await.Work(time.Millisecond)
 		})
-		await.Virtual(2 * time.Second)
+		// A key waits a second for a slot. Keys that are not read yet begin to wait only when the others give up.
+		await.Virtual(3 * time.Second)
 		if n := c.onLanes.Load(); n > quick/3 {
 			t.Errorf("%d statements on lanes for %d keys", n, quick)
 		}
