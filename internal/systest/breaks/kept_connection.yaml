@@ -76,10 +76,10 @@
   package: inbox
   test: TestBusySubscriptionLeavesOnlyTheReserve
 
-- promise: A stop on sql that finds a crash or a failover stores no position, and does not fail.
-  file: transport/sqllog/positions.go
-  old: "if errors.Is(err, errEpoch) {"
-  new: "if errors.Is(err, errEpoch) && false {"
+- promise: A stop on sql that finds a crash or a failover stores no position.
+  file: transport/sqllog/connection.go
+  old: "case k.closed || k.epoch != epoch:"
+  new: "case k.closed:"
   package: transport/sqllog
   test: TestDrainThatFindsACrashStoresNoPosition
   level: all
