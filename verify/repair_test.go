@@ -73,7 +73,7 @@ SELECT 'billing', source, event_id, topic, partition_key, {now} FROM seambus_out
 		s.Must(eraser.Erase(s.Context(), &outboxstore.Erasure{Topic: "orders", ID: "a1", Key: "a", By: "ada", Why: "test"}))
 		s.Want("missing Applied=1 Missing=1 b1")
 		s.Exec(`UPDATE seambus_inbox SET stale = 1 WHERE event_id = 'a1' {all}`)
-		s.Want("missing Stale=1 Missing=1 b1")
+		s.Want("missing Discarded=1 Missing=1 b1")
 	})
 }
 
